@@ -17,9 +17,11 @@ constexpr std::size_t kReadBytes = std::size_t{1} << 20;
 
 Result<records::ValidatedBatch> MakeCoordinatorBatch(const std::vector<CoordinatorRecord>& records,
                                                      const TopicConfig& config, TimestampMs now,
-                                                     const records::BatchOptions& options) {
+                                                     const records::BatchOptions& options,
+                                                     std::span<const records::HeaderView> headers) {
   records::BatchBuilder builder(options);
-  for (const CoordinatorRecord& record : records) builder.Add(record.key, record.value, now);
+  for (const CoordinatorRecord& record : records)
+    builder.Add({now, record.key, record.value, headers});
   GNEISS_ASSIGN_OR_RETURN(std::string batch, builder.Build());
   const records::ValidationRules rules{.origin = records::AppendOrigin::kCoordinator,
                                        .max_message_bytes = config.max_message_bytes,

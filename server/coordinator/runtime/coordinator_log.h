@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <span>
 #include <vector>
 
 #include "engine/api/partition_log.h"
@@ -19,10 +20,10 @@ namespace gneiss::server {
 // How coordinators use their internal topics: __consumer_offsets and __transaction_state.
 
 // One batch for a partition of a topic with these settings, so whole or not at all. The errors are
-// those of a batch that the topic does not take.
-Result<records::ValidatedBatch> MakeCoordinatorBatch(const std::vector<CoordinatorRecord>& records,
-                                                     const TopicConfig& config, TimestampMs now,
-                                                     const records::BatchOptions& options = {});
+// those of a batch that the topic does not take. Each record gets `headers`.
+Result<records::ValidatedBatch> MakeCoordinatorBatch(
+    const std::vector<CoordinatorRecord>& records, const TopicConfig& config, TimestampMs now,
+    const records::BatchOptions& options = {}, std::span<const records::HeaderView> headers = {});
 
 // Goes through a partition from its start to its end. Blocks. Errors: of reading, of a batch's
 // format, and of `visit`.

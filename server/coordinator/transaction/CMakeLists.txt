@@ -9,7 +9,8 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/transaction_calls.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/transaction_coordinator.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/transaction_shard.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/transaction_shard_writes.cc)
+  ${CMAKE_CURRENT_SOURCE_DIR}/transaction_shard_writes.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/transaction_sync.cc)
 
 gneiss_test(transaction_test
   SOURCES state/transaction_records_test.cc state/transaction_test.cc

@@ -17,6 +17,7 @@
 #include "server/coordinator/runtime/shard_replay.h"
 #include "server/coordinator/transaction/state/transaction_records.h"
 #include "server/coordinator/transaction/transaction_calls.h"
+#include "server/coordinator/transaction/transaction_sync.h"
 #include "server/metadata/metadata_source.h"
 
 namespace gneiss::server {
@@ -106,6 +107,8 @@ TransactionCoordinator::ShardPtr TransactionCoordinator::MakeShard(
 
 TransactionShard::Parts TransactionCoordinator::PartsOfShard(
     Runtime::FindPartition find_partition) {
+  const auto sync =
+      std::make_shared<TransactionSync>(parts_.config, parts_.metadata, parts_.partitions);
   return {.clock = parts_.clock,
           .partition = std::move(find_partition),
           .cluster_version = [this] { return cluster_version_.load(); },
@@ -129,7 +132,9 @@ TransactionShard::Parts TransactionCoordinator::PartsOfShard(
                 Supervise(parts_.tasks, parts_.loop, "transaction markers",
                           EndInPartitions(&parts_.markers, marker, std::move(partitions),
                                           std::move(completion), std::move(answer)));
-              }};
+              },
+          .needs_sync = std::bind_front(&TransactionSync::IsNeeded, sync),
+          .sync = std::bind_front(&TransactionSync::Sync, sync)};
 }
 
 TransactionCoordinator::Runtime::Loader TransactionCoordinator::MakeLoader(const ShardPtr& shard) {

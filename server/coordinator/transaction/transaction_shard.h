@@ -73,6 +73,10 @@ class TransactionShard : public std::enable_shared_from_this<TransactionShard> {
     std::function<void(TransactionMarker, std::vector<TopicPartition>,
                        std::optional<CoordinatorAppend>, Answer<std::vector<ErrorCode>>)>
         write_markers;
+    // See TransactionSync.
+    std::function<bool(const std::set<TopicPartition>&)> needs_sync =
+        [](const std::set<TopicPartition>&) { return false; };
+    std::function<void(const std::set<TopicPartition>&, Answer<Status>)> sync{};
   };
   struct Settings {
     std::chrono::milliseconds wait_max{100};
@@ -150,6 +154,7 @@ class TransactionShard : public std::enable_shared_from_this<TransactionShard> {
     std::optional<TimePoint> apart_from{};     // then the others do not wait for it any more
     std::optional<TimePoint> wake{};           // its entry in deadlines_
     StateCharge<StateKind::kTransactions> charge{};
+    bool syncs_markers = false;
   };
   using Entries = std::map<std::string, Entry, std::less<>>;
 
@@ -171,7 +176,7 @@ class TransactionShard : public std::enable_shared_from_this<TransactionShard> {
   // Writes what is pending of these ids, as one batch.
   void Store(const std::vector<std::string>& transactional_ids, Written done, Deliveries& out)
       REQUIRES(mutex_);
-  void Append(const std::vector<CoordinatorRecord>& records,
+  void Append(const std::vector<CoordinatorRecord>& records, bool sync,
               std::move_only_function<void(Status)> done) EXCLUDES(mutex_);
   void EndStore(const std::vector<std::string>& transactional_ids, const Status& status,
                 Written done) EXCLUDES(mutex_);

@@ -4,6 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "engine/api/sync_header.h"
+#include "server/base/internal_topic_names.h"
 #include "server/coordinator/group/testing/in_sync.h"
 #include "server/coordinator/transaction/testing/transaction_shard_harness.h"
 
@@ -30,7 +32,39 @@ class TransactionShardTest : public TransactionShardHarness {
     return producer;
   }
   TransactionPhase PhaseOf(const std::string& id) { return shard_->Describe(id).state.phase; }
+  bool IsLastBatchSynced() {
+    const auto view = log_->Read(Offset(0), {.bytes_max = 1 << 20, .upper_bound = Offset(100)});
+    return engine::HasSyncHeader(kTransactionTopic, view.value().batches.back().text());
+  }
 };
+
+TEST_F(TransactionShardTest, ATransactionWithoutASyncedTopicNeedsNoFsync) {
+  const ProducerIdentity producer = Begin("t");
+  EXPECT_FALSE(IsLastBatchSynced());
+  EXPECT_EQ(End("t", producer, kCommit)->value().error, ErrorCode::kNone);
+  EXPECT_FALSE(IsLastBatchSynced());
+  EXPECT_FALSE(TakeEnding().marker.sync);
+}
+
+TEST_F(TransactionShardTest, ASyncedCommitFsyncsItsPartitionsThenTheDecisionThenTheMarkers) {
+  const ProducerIdentity producer = Begin("t", {kOrders0, {"synced", PartitionId(0)}});
+  EXPECT_TRUE(IsLastBatchSynced());
+  const Answered failed = End("t", producer, kCommit);
+  finish_sync_(Fail(Errc::kDiskFull, ""));
+  EXPECT_EQ(failed->value().error, ErrorCode::kCoordinatorNotAvailable);
+
+  const Answered ended = End("t", producer, kCommit);
+  EXPECT_EQ(ReadLog().at("t").phase, kOngoing);
+  finish_sync_({});
+  EXPECT_EQ(ended->value().error, ErrorCode::kNone);
+  EXPECT_TRUE(IsLastBatchSynced());
+
+  Restart();
+  RefuseEnding({ErrorCode::kNotEnoughReplicas, ErrorCode::kNone, ErrorCode::kNotEnoughReplicas});
+  const Ending retry = TakeEnding();
+  EXPECT_THAT(retry.partitions, ElementsAre(kOrders0));
+  EXPECT_TRUE(retry.marker.sync);
+}
 
 TEST_F(TransactionShardTest, OnlyInitMakesAnId) {
   EXPECT_EQ((**Add("t", {ProducerId(1), 0}, {kOrders0})).error,

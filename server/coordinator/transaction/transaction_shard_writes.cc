@@ -6,6 +6,7 @@
 
 #include <glog/logging.h>
 
+#include "engine/api/sync_header.h"
 #include "server/coordinator/runtime/coordinator_log.h"
 #include "server/coordinator/transaction/state/transaction_records.h"
 #include "server/coordinator/transaction/transaction_shard.h"
@@ -28,34 +29,45 @@ void TransactionShard::Store(const std::vector<std::string>& transactional_ids, 
   const std::int16_t version = parts_.cluster_version();
   std::vector<CoordinatorRecord> records;
   Status encoded;
+  bool sync = false;
+  std::set<TopicPartition> committed;  // their records must be durable before the decision is
   for (const std::string& id : transactional_ids) {
-    Result<CoordinatorRecord> record =
-        TransactionRecord(id, *entries_.find(id)->second.transaction.pending(), version);
+    const TransactionSnapshot& pending = *entries_.find(id)->second.transaction.pending();
+    sync = sync || parts_.needs_sync(pending.partitions);
+    if (sync && pending.phase == TransactionPhase::kPrepareCommit)
+      committed.insert(pending.partitions.begin(), pending.partitions.end());
+    Result<CoordinatorRecord> record = TransactionRecord(id, pending, version);
     if (record.has_value()) {
       records.push_back(std::move(*record));
     } else {
       encoded = std::unexpected(std::move(record.error()));
     }
   }
-  out.push_back([self = shared_from_this(), transactional_ids, records = std::move(records),
-                 encoded = std::move(encoded), done = std::move(done)]() mutable {
-    if (!encoded.has_value()) return self->EndStore(transactional_ids, encoded, std::move(done));
-    self->Append(records,
+  auto append = [self = shared_from_this(), transactional_ids, records = std::move(records), sync,
+                 done = std::move(done)](const Status& ready) mutable {
+    if (!ready) return self->EndStore(transactional_ids, ready, std::move(done));
+    self->Append(records, sync,
                  [self, transactional_ids, done = std::move(done)](const Status& status) mutable {
                    self->EndStore(transactional_ids, status, std::move(done));
                  });
+  };
+  out.push_back([self = shared_from_this(), committed = std::move(committed),
+                 encoded = std::move(encoded), append = std::move(append)]() mutable {
+    if (!encoded || committed.empty()) return append(encoded);
+    self->parts_.sync(committed, std::move(append));
   });
 }
 
-void TransactionShard::Append(const std::vector<CoordinatorRecord>& records,
+void TransactionShard::Append(const std::vector<CoordinatorRecord>& records, bool sync,
                               std::move_only_function<void(Status)> done) {
   const PartitionPtr partition = parts_.partition();
   if (partition == nullptr) return done(Fail(Errc::kNotFound, "not the partition leader"));
   if (LacksReplicas(partition->replicas)) {
     return done(Fail(Errc::kResourceExhausted, "ISR is smaller than min.insync.replicas"));
   }
-  Result<records::ValidatedBatch> batch =
-      MakeCoordinatorBatch(records, *partition->config, parts_.clock.WallMs());
+  const records::HeaderView header{engine::kSyncHeader, std::nullopt};
+  Result<records::ValidatedBatch> batch = MakeCoordinatorBatch(
+      records, *partition->config, parts_.clock.WallMs(), {}, {&header, sync ? 1U : 0U});
   if (!batch.has_value()) return done(std::unexpected(std::move(batch.error())));
   partition->log->Append(
       std::move(*batch), CoordinatorTerms(partition->leader_epoch),
@@ -96,7 +108,11 @@ void TransactionShard::EndStore(const std::vector<std::string>& transactional_id
 void TransactionShard::Settle(Entries::iterator entry, Deliveries& out) {
   const Transaction& transaction = entry->second.transaction;
   entry->second.charge.Set(BytesOf(entry->first, transaction.state()));
-  if (transaction.is_prepared()) return WriteMarkers(entry, out);
+  if (transaction.is_prepared()) {
+    // Decided once, because a retry no longer knows the partitions that have their markers.
+    entry->second.syncs_markers = parts_.needs_sync(transaction.state().partitions);
+    return WriteMarkers(entry, out);
+  }
   if (unsettled_.erase(entry->first) > 0) TellSettled(out);
   std::list<Call> waiting = std::exchange(entry->second.waiting, {});
   const bool is_dead = transaction.state().phase == TransactionPhase::kDead;
@@ -123,7 +139,8 @@ TransactionShard::Ending TransactionShard::EndingOf(Entries::const_iterator entr
           .marker = {.producer_id = decided.producer.id,
                      .producer_epoch = decided.producer.epoch,
                      .committed = decided.phase == TransactionPhase::kPrepareCommit,
-                     .transaction_version = decided.client_version},
+                     .transaction_version = decided.client_version,
+                     .sync = entry->second.syncs_markers},
           .partitions = {decided.partitions.begin(), decided.partitions.end()}};
 }
 

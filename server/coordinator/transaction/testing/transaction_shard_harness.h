@@ -56,6 +56,14 @@ class TransactionShardHarness : public ::testing::Test {
                        TransactionShard::Answer<std::vector<ErrorCode>> answer) {
                   endings_.push_back(
                       {marker, std::move(partitions), std::move(completion), std::move(answer)});
+                },
+            .needs_sync =
+                [](const std::set<TopicPartition>& all) {
+                  return all.contains({"synced", PartitionId(0)});
+                },
+            .sync =
+                [this](const auto&, TransactionShard::Answer<Status> done) {
+                  finish_sync_ = std::move(done);
                 }});
     alarm_ = {};
     shard_->set_alarm(std::make_unique<FakeAlarm>(alarm_));
@@ -138,6 +146,7 @@ class TransactionShardHarness : public ::testing::Test {
   std::int16_t cluster_version_ = kTransactionV2;
   std::set<TopicPartition> deleted_;
   ProducerId last_id_{99};
+  TransactionShard::Answer<Status> finish_sync_;
   std::deque<Ending> endings_;
   Appends appends_ = Appends::kTaken;
   const std::shared_ptr<testing::FakePartitionLog> log_ =

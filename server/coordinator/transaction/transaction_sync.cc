@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/coordinator/transaction/transaction_sync.h"
+
+#include <atomic>
+#include <utility>
+
+#include "server/base/loops/once_callback.h"
+#include "server/config/effective_config.h"
+
+namespace gneiss::server {
+
+bool TransactionSync::IsNeeded(const std::set<TopicPartition>& partitions) {
+  const MetadataImagePtr image = metadata_.image();
+  const MutexLock lock(mutex_);
+  if (std::exchange(cached_image_, image).lock() != image) is_synced_.clear();
+  for (const TopicPartition& tp : partitions) {
+    const auto [entry, is_new] = is_synced_.try_emplace(tp.topic);
+    if (is_new) {
+      const auto& overrides = image->Configs(ConfigResourceType::kTopic, tp.topic);
+      entry->second = ResolveTopicConfig(config_, *image, overrides).flush_messages == 1;
+    }
+    if (entry->second) return true;
+  }
+  return false;
+}
+
+void TransactionSync::Sync(const std::set<TopicPartition>& partitions,
+                           std::move_only_function<void(Status)> done) const {
+  const auto left = std::make_shared<std::atomic<int>>(1);
+  const auto once = std::make_shared<OnceCallback<Status>>(std::move(done));
+  const auto finish_one = [left, once](const Status& status) {
+    if (!status || --*left == 0) once->Call(status);
+  };
+  for (const TopicPartition& tp : partitions) {
+    const PartitionPtr led = table_.Find(tp.topic, tp.partition);
+    if (led == nullptr || led->config->flush_messages == 1) continue;
+    ++*left;
+    led->log->Sync(finish_one);
+  }
+  finish_one({});
+}
+
+}  // namespace gneiss::server
