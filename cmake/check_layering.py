@@ -239,7 +239,7 @@ FOLDERS = {
     "server/base": "<boost/asio>",
 
     "engine": "move snapshot clone cleaner housekeeping log stores store metadata files format "
-              "set_aside refetch <rocksdb>",
+              "set_aside refetch database <rocksdb>",
     "engine/plugin": "repair state segment files rocks format <rocksdb>",
     "engine/tier": "cleaner housekeeping log state database files rocks format",
     "engine/move": "cleaner housekeeping log stores store state metadata database rocks format",
@@ -247,7 +247,7 @@ FOLDERS = {
     "engine/key_index": "log state database rocks format <rocksdb>",
     "engine/verify": "cleaner log state",
     "engine/cleaner": "housekeeping log state database rocks format",
-    "engine/housekeeping": "log database files rocks format <rocksdb>",
+    "engine/housekeeping": "log database segment files rocks format <rocksdb>",
     "engine/snapshot": "store metadata segment files format <rocksdb>",
     "engine/clone": "store database <rocksdb>",
     "engine/log": "store state database rocks format",

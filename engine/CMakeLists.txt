@@ -74,6 +74,7 @@ gneiss_library(gneiss_engine_cold COLD
     tier/backup_download.cc tier/broker_reports.cc tier/deletion_notes.cc tier/manifest_check.cc
     tier/partition_requests.cc tier/partition_tasks.cc tier/pending_producers.cc
     verify/verification.cc housekeeping/file_compressor.cc segment/journal_replay.cc
+    files/device_file.cc housekeeping/device_check.cc device_scan.cc
   DEPS gneiss_engine)
 target_link_libraries(gneiss_engine PUBLIC gneiss_engine_cold)
 set_target_properties(gneiss_engine PROPERTIES LINK_INTERFACE_MULTIPLICITY 3)  # for GNU ld

@@ -24,6 +24,13 @@ inline std::uint64_t FileNumberOf(const std::string& name) {
   return std::strtoull(name.c_str() + (name.find('-') + 1), nullptr, 10);
 }
 
+inline std::string TablePath(const std::string& directory, std::uint64_t number) {
+  constexpr std::size_t kDigitsMin = 6;
+  const std::string digits = std::to_string(number);
+  const std::string zeros(kDigitsMin - std::min(kDigitsMin, digits.size()), '0');
+  return directory + "/" + zeros + digits + ".sst";
+}
+
 // Oldest first.
 inline std::vector<std::filesystem::path> NumberedFiles(const std::filesystem::path& database,
                                                         const char* extension,

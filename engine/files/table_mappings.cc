@@ -5,6 +5,7 @@
 #include <array>
 
 #include "engine/base/rocks_status.h"
+#include "engine/files/numbered_files.h"
 #include "protocol/base/process_memory.h"
 
 namespace gneiss::engine {
@@ -20,13 +21,6 @@ constexpr std::size_t kSmallTablesBytesMax = std::size_t{3} << 30;
 std::size_t SmallBytesOf(const TableMappings::Table& table) {
   constexpr std::size_t kSmallTableBytes = std::size_t{4} << 20;
   return table.mapping->size() < kSmallTableBytes ? table.mapping->size() : 0;
-}
-
-std::string TablePath(const std::string& directory, std::uint64_t number) {
-  constexpr std::size_t kDigitsMin = 6;
-  const std::string digits = std::to_string(number);
-  const std::string zeros(kDigitsMin - std::min(kDigitsMin, digits.size()), '0');
-  return directory + "/" + zeros + digits + ".sst";
 }
 
 // The footer is read through `files`, so that a table that they refuse is not served.

@@ -9,6 +9,7 @@
 #include <memory>
 
 #include "engine/database/file_cut.h"
+#include "engine/files/device_file.h"
 #include "engine/files/unreadable_table.h"
 #include "engine/format/format.h"
 
@@ -16,6 +17,10 @@ namespace gneiss::engine {
 namespace {
 
 rocksdb::Status CheckFile(const std::string& path, FileCheck check) {
+  if (check == FileCheck::kWhole) {
+    if (const Status compared = DeviceFile(path).CompareWithCache(); IsCorrupt(compared))
+      return rocksdb::Status::Corruption(compared.error().detail);
+  }
   rocksdb::SstFileReader reader{rocksdb::Options()};
   rocksdb::ReadOptions options;
   options.fill_cache = false;

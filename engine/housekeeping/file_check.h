@@ -15,7 +15,7 @@
 namespace gneiss::engine {
 
 enum class FileCheck {
-  kWhole,      // every block
+  kWhole,      // every block, on the device
   kBeginning,  // what it takes to find out that nothing of a file is wanted any more
 };
 // The names of those that cannot be read, but for those that are known to be damaged and those that

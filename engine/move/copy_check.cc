@@ -5,6 +5,7 @@
 
 #include "engine/database/batch_cursor.h"
 #include "engine/format/format.h"
+#include "engine/housekeeping/device_check.h"
 #include "protocol/base/crc32c.h"
 
 namespace gneiss::engine {
@@ -28,6 +29,9 @@ Status CopyCheck::ReadBack(const std::shared_ptr<const Family>& copy) {
                                     std::to_string(checked_end_.value()) + " and " +
                                     std::to_string(end_.value()));
   }
+  const auto fail = [](Offset, const Error& error) -> Status { return std::unexpected(error); };
+  const DeviceCheck check{*copy, checked_end_, end_, fail};
+  GNEISS_RETURN_IF_ERROR(check.Run());
   checked_end_ = end_;
   crc_ = 0;
   return {};

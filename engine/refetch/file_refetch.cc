@@ -12,6 +12,7 @@
 #include "engine/database/batch_cursor.h"
 #include "engine/files/keep_damaged.h"
 #include "engine/format/lost_records.h"
+#include "engine/housekeeping/device_check.h"
 #include "engine/housekeeping/file_check.h"
 #include "engine/log/truncation.h"
 
@@ -129,6 +130,7 @@ Status FileRefetch::RestoreSegments(Offset from) const {
     return piece.batch;
   };
   for (const auto& segment : *segments) {
+    const Offset begin = from;
     std::size_t verified_until = 0;
     while (from < std::min(segment->end(), offsets_.log_end)) {
       GNEISS_ASSIGN_OR_RETURN(const auto batch, segment->Find(from));
@@ -138,6 +140,15 @@ Status FileRefetch::RestoreSegments(Offset from) const {
       if (verified_until == 0)
         GNEISS_RETURN_IF_ERROR(segment->RestoreBlock(batch->last_offset, fetch));
     }
+    const auto cached = [&](Offset offset) -> Result<SharedBytes> {
+      GNEISS_ASSIGN_OR_RETURN(const auto batch, segment->Find(offset));
+      SharedBytes copy = SharedBytes::CopyOf(batch->contents());
+      if (segment->Load(*batch)) return copy;
+      return fetch(offset);
+    };
+    const auto restore = [&](Offset at, const Error&) { return segment->RestoreBlock(at, cached); };
+    const DeviceCheck check{*family_, begin, offsets_.log_end, restore};
+    GNEISS_RETURN_IF_ERROR(check.RunOn(*segment));
   }
   return {};
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <gtest/gtest.h>
 #include <fstream>
+#include "engine/api/device_scan.h"
 #include "engine/api/disk_health.h"
 #include "engine/api/replica_health.h"
 #include "engine/log/rocks_partition_log.h"
@@ -102,6 +103,19 @@ class FileRefetchTest : public testing::FaultyDiskFixture {
     EXPECT_TRUE(ReadAll() == all_);
   }
 
+  void ExpectDeviceCheckFindsDamage() {
+    EXPECT_TRUE(VerifyOnDevice(*log_, Offset(0), Offset(kRecords)));
+    Damage(10);
+    EXPECT_TRUE(VerifyOnDevice(*log_, Offset(0), Offset(10)));
+    EXPECT_TRUE(VerifyOnDevice(*log_, Offset(11), Offset(kRecords)));
+    const ReadFailures& failures = dynamic_cast<RocksPartitionLog&>(*log_).read_failures();
+    EXPECT_TRUE(failures.offsets().empty());
+    EXPECT_FALSE(VerifyOnDevice(*log_, Offset(0), Offset(kRecords)));
+    EXPECT_EQ(failures.offsets(), std::vector{Offset(10)});
+    ExpectRepairBy({Replica()});
+    EXPECT_TRUE(VerifyOnDevice(*log_, Offset(0), Offset(kRecords)));
+  }
+
   testing::Values all_;
   std::vector<SharedBytes> copy_;
   std::vector<AbortedTransaction> aborted_;
@@ -115,6 +129,16 @@ TEST_F(FileRefetchTest, EachBlockComesFromAReplicaThatHasIt) {
   EXPECT_TRUE(log_->health().is_unreadable);
   EXPECT_EQ(CountUnreadable(), 3);
   ExpectRepairBy({Replica(0, 1), Replica(10, 11), Replica(19, 20)});
+}
+
+TEST_F(FileRefetchTest, TheDeviceCheckReportsTheDamagedBlockOfAnSst) {
+  Fill();
+  ExpectDeviceCheckFindsDamage();
+}
+
+TEST_F(FileRefetchTest, TheDeviceCheckReportsTheDamagedBlockOfASegment) {
+  FillSegment();
+  ExpectDeviceCheckFindsDamage();
 }
 
 TEST_F(FileRefetchTest, AMissingFileIsFetched) {

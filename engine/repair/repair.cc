@@ -14,6 +14,7 @@
 
 #include "engine/base/rocks_status.h"
 #include "engine/base/sync_directory.h"
+#include "engine/files/device_file.h"
 #include "engine/repair/metadata_salvage.h"
 #include "engine/repair/store_salvage.h"
 #include "engine/segment/segment_journal.h"
@@ -105,9 +106,22 @@ Status Repair(const RepairOptions& options, const std::filesystem::path& work,
   return {};
 }
 
-}  // namespace
+std::vector<std::filesystem::path> FindDifferingFromCache(const std::filesystem::path& store) {
+  std::vector<std::filesystem::path> files;
+  for (const std::filesystem::path& directory : {store, store / format::kSegmentsDirectory}) {
+    std::error_code error, ignored;  // the salvage reports what cannot be opened
+    for (std::filesystem::directory_iterator it(directory, error), end; !error && it != end;
+         it.increment(error)) {
+      if (!it->is_regular_file(ignored)) continue;
+      DeviceFile file(it->path());
+      if (file.opened() && IsCorrupt(file.CompareWithCache()))
+        files.push_back(it->path().lexically_relative(store));
+    }
+  }
+  return files;
+}
 
-Result<RepairReport> RepairStore(const RepairOptions& options) {
+Result<RepairReport> RepairThroughCache(const RepairOptions& options) {
   std::error_code error;
   if (!std::filesystem::is_directory(options.store, error)) {
     return Fail(Errc::kNotFound, "There is no store " + options.store.string() + ".");
@@ -122,6 +136,25 @@ Result<RepairReport> RepairStore(const RepairOptions& options) {
                               : Repair<StoreSalvage>(options, work, report);
   GNEISS_RETURN_IF_ERROR(ClearWorkplace(options.store, work));
   GNEISS_RETURN_IF_ERROR(repaired);
+  return report;
+}
+
+}  // namespace
+
+// The page cache may have the only intact copy, so it is verified and written back, not evicted.
+Result<RepairReport> RepairStore(const RepairOptions& options) {
+  std::vector<std::filesystem::path> differing = FindDifferingFromCache(options.store);
+  GNEISS_ASSIGN_OR_RETURN(RepairReport report, RepairThroughCache(options));
+  if (!options.dry_run && !differing.empty()) {
+    for (const std::filesystem::path& name : differing) {
+      DeviceFile file(options.store / name);
+      if (file.opened()) GNEISS_RETURN_IF_ERROR(file.RestoreFromCache());
+    }
+    if (!report.damaged) {  // the kernel may have evicted the pages first
+      GNEISS_ASSIGN_OR_RETURN(report, RepairThroughCache(options));
+    }
+  }
+  report.intact_in_cache = std::move(differing);
   return report;
 }
 

@@ -33,6 +33,8 @@ struct LostRange {
 };
 
 struct RepairReport {
+  // Files that differ on the device from their cached pages, from which they are rewritten.
+  std::vector<std::filesystem::path> intact_in_cache;
   bool damaged = false;  // otherwise nothing was done, and nothing below is set
   std::vector<DamagedFile> files;
   std::vector<LostRange> lost;

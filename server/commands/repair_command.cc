@@ -22,8 +22,15 @@ namespace {
 void Print(const std::string& store, const engine::RepairReport& report, bool dry_run,
            std::ostream& out) {
   const std::string name = "store=" + store;
+  for (const std::filesystem::path& file : report.intact_in_cache) {
+    out << name << " damaged file=" << file.string()
+        << " family= damage=\"the device differs from the page cache\"\n";
+  }
+  const char* const outcome = dry_run ? " would be repaired" : " repaired";
   if (!report.damaged) {
-    out << name << " whole\n";
+    out << name
+        << (report.intact_in_cache.empty() ? " whole\n"
+                                           : outcome + std::string(" records_lost_max=0\n"));
     return;
   }
   for (const engine::DamagedFile& file : report.files) {
@@ -40,8 +47,8 @@ void Print(const std::string& store, const engine::RepairReport& report, bool dr
   for (const std::string& family : report.unowned) {
     out << name << " offline family=" << family << " because=\"its owner is not known\"\n";
   }
-  out << name << (dry_run ? " would be repaired" : " repaired")
-      << " batches_kept=" << report.batches_kept << " records_lost_max=" << records;
+  out << name << outcome << " batches_kept=" << report.batches_kept
+      << " records_lost_max=" << records;
   if (!dry_run) out << " damaged_kept_at=" << report.damaged_kept_at.string();
   out << '\n';
 }
@@ -54,7 +61,7 @@ Status RepairMetadataIn(const std::filesystem::path& directory, bool dry_run, st
   GNEISS_ASSIGN_OR_RETURN(const auto claim, engine::DataDirectory::Claim(directory));
   GNEISS_ASSIGN_OR_RETURN(const auto report,
                           engine::RepairStore({.store = path, .dry_run = dry_run}));
-  if (report.damaged) Print(path.string(), report, dry_run, out);
+  if (report.damaged || !report.intact_in_cache.empty()) Print(path.string(), report, dry_run, out);
   return {};
 }
 

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "engine/api/device_scan.h"
 #include "engine/api/log_gaps.h"
 #include "engine/api/verification.h"
 #include "protocol/base/process_memory.h"
@@ -128,6 +129,8 @@ class CheckStep {
     }
     for (const auto& [id, first] : open_)
       response_.open_transactions.push_back({id.value(), first.value()});
+    GNEISS_RETURN_IF_ERROR(
+        engine::VerifyOnDevice(log_, Offset(request_.from), Offset(response_.next)));
     return CheckProducersOfBatches();
   }
 
