@@ -591,7 +591,11 @@ std::string BrokerImpl::MetricsText() const {
     set_aside_->AddMetricsTo(families);
     remote::AddTieredStorageMetrics(config_, remote_tier_.get(), families);
     AddUpstreamMetrics(upstream_ != nullptr ? &upstream_->client() : nullptr, families);
-    DiskStats disks = cluster_ != nullptr ? cluster_->disks().stats() : DiskStats();
+    DiskStats disks = cluster_ != nullptr
+                          ? cluster_->disks().stats()
+                          : DiskStats{.damaged_replicas = scanner_.damaged_replicas()};
+    disks.scanned_bytes = scanner_.scanned_bytes();
+    disks.scans = scanner_.scans();
     disks.damaged_replicas += engine::DescribeOfflineLogs(*engine_).size();
     AddDiskMetrics(disks, families);
     ControllerContact contact;
@@ -678,6 +682,7 @@ Status BrokerImpl::Serve() {
   cursor_retention_->Start();
   key_indexer_->Start();
   delays_->Start();
+  scanner_.Start(config_, *engine_, *metadata_, *partitions_);
   idle_trim_ = std::make_unique<IdleTrim>(loops_.front()->loop.context(), tasks_, *storage_);
   idle_trim_->Start();
   work_loops_.Start();
@@ -789,6 +794,7 @@ Status BrokerImpl::Stop() {
     }
   }
   if (cluster_ != nullptr) cluster_->Stop();
+  scanner_.Stop();
   if (registry_ != nullptr) registry_->Join();
   if (backup_ != nullptr) backup_->Stop();
   if (stopped) {  // or a request may still use them

@@ -45,6 +45,7 @@
 #include "server/quota/client_quotas.h"
 #include "server/registry/service/registry_config.h"
 #include "server/remote/restore.h"
+#include "server/replica/disks/log_scanner.h"
 #include "server/replica/fetch/fetch_memory_budget.h"
 #include "server/replica/fetch/fetch_session_cache.h"
 #include "server/replica/partitions/key_indexer.h"
@@ -207,6 +208,7 @@ class BrokerImpl final : public Broker {
   std::unique_ptr<PartitionTable> partitions_;
   std::unique_ptr<engine::RemoteTier> remote_tier_;  // null: off
   std::unique_ptr<KeyIndexer> key_indexer_;
+  LogScanner scanner_;
   std::unique_ptr<DelayService> delays_;
   std::unique_ptr<FetchSessionCache> fetch_sessions_;
   std::unique_ptr<ProducerIdAllocator> producer_ids_;

@@ -4,7 +4,6 @@
 #include <glog/logging.h>
 
 #include <algorithm>
-#include <random>
 
 #include "engine/api/await_log.h"
 #include "engine/api/disk_health.h"
@@ -21,8 +20,6 @@ constexpr std::chrono::seconds kRepairInterval{1}, kRepairBackoffMax{15}, kRefet
 constexpr int kRepairIdleFactor = 10;
 // For a replica to leave the ISR and be discarded. Controllers without KIP-858 never let it.
 constexpr std::chrono::seconds kReplacementTimeout{30};
-constexpr std::size_t kScanReadBytes = std::size_t{1} << 20;
-constexpr std::size_t kScanReadCostMin = std::size_t{16} << 10;
 
 PeerOptions WithRefetchTimeout(PeerOptions options) {
   options.timeout = kRefetchTimeout;
@@ -40,8 +37,6 @@ DiskMonitor::DiskMonitor(const BrokerConfig& config, ClusterMember& member, Peer
       log_dirs_(config.log_dirs.size()) {
   const Properties properties(config.static_values);
   properties.Read(kStallTimeoutKey, stall_timeout_);
-  properties.Read(kScanIntervalKey, scan_interval_);
-  properties.Read(kScanRateKey, scan_bytes_per_second_);
 }
 
 void DiskMonitor::Start(const engine::Engine& engine, const PartitionTable& partitions) {
@@ -51,19 +46,11 @@ void DiskMonitor::Start(const engine::Engine& engine, const PartitionTable& part
   repair_thread_.Start([this, &partitions] {
     while (repair_thread_.Sleep(kRepairInterval)) RepairAll(partitions);
   });
-  if (scan_bytes_per_second_ == 0) return;
-  scan_thread_.Start([this, &partitions] {
-    do {
-      ScanAll(partitions);
-    } while (
-        scan_thread_.Sleep(std::max<std::chrono::nanoseconds>(scan_interval_, kRepairInterval)));
-  });
 }
 
 void DiskMonitor::Stop() {
   peers_.Stop();
   stall_thread_.Stop();
-  scan_thread_.Stop();
   repair_thread_.Stop();
 }
 
@@ -117,44 +104,6 @@ void DiskMonitor::CheckStalls(const engine::Engine& engine) {
   if (hung > 0) member_.FenceIfBlocked(stall_timeout_);
   const MutexLock lock(mutex_);
   stats_.hung_log_dirs = hung;
-}
-
-void DiskMonitor::ScanAll(const PartitionTable& partitions) {
-  std::vector<PartitionPtr> replicas = Replicas(partitions);
-  // The position is not stored, so frequent restarts must not always leave out the same ones.
-  std::ranges::shuffle(replicas, std::mt19937(std::random_device()()));
-  for (const PartitionPtr& replica : replicas) {
-    if (!Scan(*replica->log)) return;
-  }
-  const MutexLock lock(mutex_);
-  ++stats_.scans;
-}
-
-// A read verifies checksums, and the log remembers where one has failed. False: the broker stops.
-bool DiskMonitor::Scan(const engine::PartitionLog& log) {
-  const Offset end = log.offsets().log_end;
-  std::int64_t step = 1;  // over damage, whose extent is not known
-  for (Offset next = log.offsets().local_start; next < end;
-       next = std::max(next, log.offsets().local_start)) {
-    std::size_t bytes = 0;
-    if (const auto view = log.Read(next, {.bytes_max = kScanReadBytes, .upper_bound = end})) {
-      if (view->batches.empty()) break;
-      const auto last = records::BatchHeader::Parse(view->batches.back().view());
-      next = last ? std::max(last->next_offset(), next + 1) : end;
-      bytes = view->bytes;
-      step = 1;
-      const MutexLock lock(mutex_);
-      stats_.scanned_bytes += bytes;
-    } else {
-      next = next + step;
-      step += std::min(step, end - next - step);
-    }
-    const auto cost = static_cast<std::int64_t>(std::max(bytes, kScanReadCostMin));
-    if (!scan_thread_.Sleep(std::chrono::nanoseconds(std::chrono::seconds(cost)) /
-                            scan_bytes_per_second_))
-      return false;
-  }
-  return true;
 }
 
 void DiskMonitor::RepairAll(const PartitionTable& partitions) {

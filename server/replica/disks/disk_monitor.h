@@ -23,9 +23,8 @@ struct DiskStats {
   std::uint64_t scans = 0;
 };
 
-// DiskMonitor looks after the disks of a broker in a cluster. It notices hung writes, reads all
-// replicas in the background so that their checksums are verified, and fetches what is damaged from
-// other replicas. Each has a thread, since the last two may block on the disk.
+// DiskMonitor looks after the disks of a broker in a cluster. It notices hung writes, and fetches
+// what is damaged from other replicas. Each has a thread, since the latter may block on the disk.
 // Threads: any, except Start and Stop.
 class DiskMonitor {
  public:
@@ -58,8 +57,6 @@ class DiskMonitor {
 
   std::vector<PartitionPtr> Replicas(const PartitionTable& partitions) const;
   void CheckStalls(const engine::Engine& engine) EXCLUDES(mutex_);
-  void ScanAll(const PartitionTable& partitions) EXCLUDES(mutex_);
-  bool Scan(const engine::PartitionLog& log) EXCLUDES(mutex_);
   void RepairAll(const PartitionTable& partitions) EXCLUDES(mutex_);
   void Repair(const PartitionPtr& partition, Retry& retry) EXCLUDES(mutex_);
   ReplicaPlan PlanOf(const Partition& partition, int failed_repairs = 0) const;
@@ -72,8 +69,6 @@ class DiskMonitor {
   ClusterMember& member_;
   PeerCalls peers_;
   std::chrono::milliseconds stall_timeout_ = std::chrono::seconds(10);
-  std::chrono::milliseconds scan_interval_ = std::chrono::minutes(10);
-  std::int64_t scan_bytes_per_second_ = 4 << 20;
 
   std::map<TopicPartition, Retry> retries_;  // of the repair thread
   bool had_trouble_ = false;                 // of the stall thread
@@ -83,7 +78,7 @@ class DiskMonitor {
   std::map<TopicPartition, LeaderEpoch> damaged_coordinators_ GUARDED_BY(mutex_);
   DiskStats stats_ GUARDED_BY(mutex_);
 
-  Worker stall_thread_{"disk-stalls"}, scan_thread_{"disk-scan"}, repair_thread_{"disk-repair"};
+  Worker stall_thread_{"disk-stalls"}, repair_thread_{"disk-repair"};
 };
 
 }  // namespace gneiss::server
