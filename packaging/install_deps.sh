@@ -46,6 +46,8 @@ long+=(g++)
 long+=(krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit)
 # Tunnels to upstream, and the PROXY protocol.
 long+=(haproxy openssh-client tinyproxy-bin)
+# File systems on loop devices.
+long+=(e2fsprogs mount xfsprogs)
 # For KafkaJS and Biome. Node from elsewhere serves as well, and Debian's npm conflicts with some.
 gate=()
 command -v npm >/dev/null || gate+=(nodejs npm)

@@ -67,7 +67,8 @@ class Deployment:
             self.nodes = [nodes.gneiss_controller(one, voters, settings) for one in places]
         else:
             flags = [f"--set={name}={value}" for name, value in settings.items()]
-            flags += [f"--data_dir={places[0].folder}/data"]
+            if "log.dirs" not in settings:
+                flags += [f"--data_dir={places[0].folder}/data"]
             flags += [f"--listeners=PLAINTEXT://{places[0].address}"]
             self.nodes = [Node(places[0], self._command + flags)]
         self._http_ports = {node: port() for node in self.nodes}

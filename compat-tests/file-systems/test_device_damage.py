@@ -1,0 +1,126 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Bytes change on the device while the page cache has the file."""
+
+import pathlib
+import subprocess
+
+from harness import records
+from harness.deployment import SECONDS
+from harness.raw_producer import produce
+from harness.waiting import wait_until
+from volume_case import VolumeCase
+
+NO_SCAN = {"gneiss.log.scan.bytes.per.second": "0"}
+FAST_SCAN = {"gneiss.log.scan.interval.ms": "0", "gneiss.log.scan.bytes.per.second": "100000000"}
+VICTIM = b"victim"
+LARGE = b"." * 500_000
+
+
+class DeviceDamageTest(VolumeCase):
+    def test_verify_and_repair_of_an_sst(self) -> None:
+        self._check_verify_and_repair("sst")
+
+    def test_verify_and_repair_of_a_segment(self) -> None:
+        self._check_verify_and_repair("open")
+
+    def test_a_cluster_repairs_an_sst(self) -> None:
+        self._check_cluster_repairs("sst")
+
+    def test_a_cluster_repairs_a_segment(self) -> None:
+        self._check_cluster_repairs("open")
+
+    def test_a_standalone_broker_scans(self) -> None:
+        self.deploy(1, FAST_SCAN)
+        self._write("sst")
+        self._await_scan()
+        self.assertEqual(self.metric(self.nodes[0], "gneiss_damaged_replicas"), 0)
+        self.volumes[0].damage(VICTIM)
+        self._await_scan()
+        self.assertEqual(self.metric(self.nodes[0], "gneiss_damaged_replicas"), 1)
+        self.assertIn("is damaged on the device", self.nodes[0].log_tail())
+        self._assert_all_is_served()
+
+    def test_the_scan_replaces_the_wals_and_the_ssts_of_state_and_metadata(self) -> None:
+        self.deploy(1, FAST_SCAN)
+        self._write("log")
+        for _ in ("in the WALs", "in the SSTs that replace them"):
+            self.volumes[0].damage(b"orders")
+            self._await_scan()
+        said = self.nodes[0].log.read_text()
+        for name in (
+            r"store-\d+/\d+\.log",
+            r"store-\d+/\d+\.sst",
+            r"metadata/\d+\.log",
+            r"metadata/\d+\.sst",
+        ):
+            self.assertRegex(said, f'rewritten from memory.*{name}.*result="OK"')
+        self.nodes[0].kill()
+        self.assertNotRegex(self._repair(), r"metadata damaged|file=\d+\.log")
+        self.reboot()
+        self._assert_all_is_served()
+
+    def _check_verify_and_repair(self, extension: str) -> None:
+        self.deploy(1, NO_SCAN)
+        self._write(extension)
+        self.assertEqual(self._verify().returncode, 0)
+        self.volumes[0].damage(VICTIM)
+        self.assertIn("orders-0 on broker 1 is damaged", self._verify().stdout)
+        self.nodes[0].kill()
+        for flags in (["--dry_run"], []):
+            self.assertRegex(self._repair(*flags), "damaged file=.*\n.* records_lost_max=0")
+        self.assertNotIn("damaged", self._repair("--dry_run"))
+        self.reboot()
+        self._assert_all_is_served()
+
+    def _check_cluster_repairs(self, extension: str) -> None:
+        self.deploy(3, FAST_SCAN)
+        self._write(extension)
+        node = self.nodes[0]
+        self.volumes[0].damage(VICTIM)
+        self._await_scan()
+        self.assertIn("is damaged on the device", node.log_tail())
+        wait_until(lambda: self.metric(node, "gneiss_replica_repairs_total"), "a repair", SECONDS)
+        verified = self._verify()
+        self.assertEqual(verified.returncode, 0, verified.stdout)
+        self._assert_all_is_served()
+        node.kill()
+        self.volumes[0].remount()
+        self.assertNotIn("damaged", self._repair("--dry_run"))
+
+    def _write(self, extension: str) -> None:
+        """Puts VICTIM into a cached file of this kind, between other records."""
+        self.create_topic("orders")
+        self.values: list[bytes] = []
+        large = records.batch([LARGE])
+        while extension != "log" and not self._files("open"):
+            produce(self.call, "orders", large)
+            self.values.append(LARGE)
+        for value in (b"before", VICTIM, b"after"):
+            produce(self.call, "orders", records.batch([value]))
+            self.values.append(value)
+        if extension == "sst":
+            self.deployment.run("flush", f"--data_dir={self.volumes[0].path}").check_returncode()
+        self._assert_all_is_served()
+        self.assertTrue(any(VICTIM in one.read_bytes() for one in self._files(extension)))
+
+    def _files(self, extension: str) -> list[pathlib.Path]:
+        return list(self.volumes[0].path.glob(f"store-*/**/*.{extension}"))
+
+    def _assert_all_is_served(self) -> None:
+        self.assertTrue(self.read_committed("orders") == self.values, "the records differ")
+
+    def _await_scan(self) -> None:
+        """One that begins after this call."""
+        node, name = self.nodes[0], "gneiss_log_scans_total"
+        running = self.metric(node, name) + 1
+        wait_until(lambda: self.metric(node, name) > running, "a scan", SECONDS)
+
+    def _verify(self) -> subprocess.CompletedProcess[str]:
+        return self.deployment.run(
+            "cluster", "verify", "--bootstrap-server", self.deployment.bootstrap
+        )
+
+    def _repair(self, *flags: str) -> str:
+        repaired = self.deployment.run("repair", f"--data_dir={self.volumes[0].path}", *flags)
+        self.assertEqual(repaired.returncode, 0, repaired.stderr)
+        return repaired.stdout
