@@ -8,6 +8,7 @@
 #include <cstring>
 #include <string>
 #include <system_error>
+#include <tuple>
 #include <utility>
 
 #include "engine/base/rocks_status.h"
@@ -106,6 +107,16 @@ Status DeviceFile::RestoreFromCache() {
       return {};
     return FromSystem({errno, std::generic_category()}, "write " + path_.string());
   });
+}
+
+std::shared_ptr<const void> DeviceFile::PinDifferingPages() {
+  const auto mapping = FileMapping::OpenWhole(path_);
+  if (!mapping) return nullptr;
+  std::ignore = ForEachDifferingPage(0, nullptr, [&](std::uint64_t at, auto) -> Status {
+    if (at < (*mapping)->size()) ::mlock((*mapping)->Slice(at, 1).data(), 1);
+    return {};
+  });
+  return *mapping;
 }
 
 }  // namespace gneiss::engine

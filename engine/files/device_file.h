@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <memory>
 #include <span>
 #include <vector>
 
@@ -36,6 +37,8 @@ class DeviceFile {
   Status CompareWithCache(std::uint64_t from = 0, const Pace& pace = nullptr);
   // Writes the cached pages that differ back to the device. REQUIRES: the caller has verified them.
   Status RestoreFromCache();
+  // Keeps them in memory while the result lives, as far as RLIMIT_MEMLOCK allows.
+  std::shared_ptr<const void> PinDifferingPages();
 
  private:
   using PageVisitor = std::function<Status(std::uint64_t at, std::span<const std::byte> cached)>;

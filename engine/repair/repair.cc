@@ -144,6 +144,10 @@ Result<RepairReport> RepairThroughCache(const RepairOptions& options) {
 // The page cache may have the only intact copy, so it is verified and written back, not evicted.
 Result<RepairReport> RepairStore(const RepairOptions& options) {
   std::vector<std::filesystem::path> differing = FindDifferingFromCache(options.store);
+  std::vector<std::shared_ptr<const void>> pins;  // or reading a large store would evict them
+  pins.reserve(differing.size());
+  for (const std::filesystem::path& name : differing)
+    pins.push_back(DeviceFile(options.store / name).PinDifferingPages());
   GNEISS_ASSIGN_OR_RETURN(RepairReport report, RepairThroughCache(options));
   if (!options.dry_run && !differing.empty()) {
     for (const std::filesystem::path& name : differing) {
