@@ -10,6 +10,7 @@
 
 #include "engine/api/commit_burst.h"
 #include "engine/api/log_gaps.h"
+#include "engine/api/sync_header.h"
 #include "engine/database/batch_cursor.h"
 #include "engine/database/direct_reader.h"
 #include "engine/database/partition_reader.h"
@@ -55,10 +56,13 @@ namespace {
 
 // A kill may have come between a write and its fsync. The producer's retry is acknowledged without
 // another write, and so is what a follower has.
-Status SyncRecoveredSegments(const Family& family, const LogConfig& config) {
+Status SyncRecoveredSegments(const Family& family, const TopicPartition& tp,
+                             const LogConfig& config) {
   const auto segments = family.segments().segments();
   constexpr std::int64_t kNever = std::numeric_limits<std::int32_t>::max();
-  if (segments == nullptr || std::min(config.flush_messages, config.flush_ms) >= kNever) return {};
+  const bool syncs =
+      std::min(config.flush_messages, config.flush_ms) < kNever || tp.topic == kTopicWithSyncHeader;
+  if (segments == nullptr || !syncs) return {};
   for (const auto& segment : *segments) GNEISS_RETURN_IF_ERROR(segment->Sync());
   return {};
 }
@@ -89,7 +93,7 @@ Result<std::shared_ptr<RocksPartitionLog>> RocksPartitionLog::Open(Options optio
       // again.
       const Replication copies = config.is_mirrored ? Replication::kReplicated : log->replication_;
       GNEISS_ASSIGN_OR_RETURN(replayed, store.RecoverSegments(log->ref_, log->family_, copies));
-      GNEISS_RETURN_IF_ERROR(SyncRecoveredSegments(*log->family_, config));
+      GNEISS_RETURN_IF_ERROR(SyncRecoveredSegments(*log->family_, log->options_.tp, config));
     }
     GNEISS_RETURN_IF_ERROR(log->LoadAndRecover(recovery, replayed.get()));
     log->health_.records_lost_at_end = config.is_mirrored ? 0 : log->state_.lost_at_end();
