@@ -5,6 +5,7 @@
 
 #include <vector>
 
+#include "engine/base/rocks_status.h"
 #include "engine/database/flush.h"
 #include "engine/files/numbered_files.h"
 #include "engine/housekeeping/device_check.h"
@@ -38,6 +39,8 @@ void ScanDatabase(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family, const Sc
       tables.emplace_back(file.db_path + file.name);
   }
   ReplaceIfDamaged(tables, pace, [&] {
+    if (rocksdb::Status flushed = flush_all(); !flushed.ok())
+      return flushed;  // the disk may be full
     rocksdb::CompactRangeOptions options;
     options.exclusive_manual_compaction = false;
     options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForce;
@@ -81,9 +84,14 @@ void ScanSharedFiles(Engine& engine, const ScanPace& pace) {
       return FlushFamilies(store->state(), FlushAtOnce(), handles);
     });
   }
-  rocksdb::DB& metadata = dynamic_cast<RocksMetadataLog&>(engine.metadata_log()).db();
-  ScanDatabase(metadata, metadata.DefaultColumnFamily(), pace,
-               [&metadata] { return metadata.Flush(FlushAtOnce()); });
+  auto& metadata = dynamic_cast<RocksMetadataLog&>(engine.metadata_log());
+  ScanDatabase(metadata.db(), metadata.db().DefaultColumnFamily(), pace,
+               [&metadata]() -> rocksdb::Status {
+                 const MutexLock lock(metadata.write_mutex());
+                 const Status writable = metadata.EnsureWritable("flush the metadata");
+                 if (!writable) return ToRocks(writable.error());
+                 return metadata.db().Flush(FlushAtOnce());
+               });
 }
 
 }  // namespace gneiss::engine

@@ -270,6 +270,7 @@ rocksdb::IOStatus RocksFileSystem::NewWritableFile(const std::string& name,
   rocksdb::IOStatus opened = target()->NewWritableFile(name, options, file, debug);
   if (!opened.ok() && name.ends_with(".log") && opened.GetRetryable()) is_recovering_ = true;
   if (!opened.ok()) return fail(opened);
+  memtable_switch_fails = false;
   if (name.ends_with(".log") || NameStartsWith(name, "MANIFEST-"))
     *file = std::make_unique<TrackedLogFile>(std::move(*file), name, synced_sizes_);
   if (!NameStartsWith(name, "MANIFEST-")) return opened;
