@@ -6,9 +6,12 @@
 #include <algorithm>
 #include <atomic>
 #include <cerrno>
+#include <csignal>
+#include <cstdint>
 #include <cstdio>
 #include <cstdlib>
 #include <string>
+#include <utility>
 
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -25,6 +28,9 @@ enum class DiskState : char {
   kSound = '.',
   kSlow = 's',
   kHung = 'h',
+  kWritesHung = 'w',
+  kFsyncsHung = 'y',
+  kReadsHung = 'r',
   kLow = 'l',
   kFull = 'f',
   kFullUntilFreed = 'u',
@@ -33,17 +39,33 @@ enum class DiskState : char {
 
 constexpr const char* kSyncedAttribute = "user.synced";
 constexpr useconds_t kSlowMicroseconds = 300'000;
+constexpr useconds_t kPollMicroseconds = 10'000;
 
-DiskState CurrentState() {
-  static const auto* const state = [] {
+struct StateFile {
+  std::atomic<DiskState> state;
+  std::atomic<bool> has_stalled;  // disks.py clears it with each change of the state
+};
+
+StateFile& SharedState() {
+  static auto* const state = [] {
     const char* const path = std::getenv("COMPAT_DISK_STATE");
-    const int file = path == nullptr ? -1 : ::open(path, O_RDONLY | O_CLOEXEC);
-    void* const page = ::mmap(nullptr, 1, PROT_READ, MAP_SHARED, file, 0);
+    const int file = path == nullptr ? -1 : ::open(path, O_RDWR | O_CLOEXEC);
+    void* const page =
+        ::mmap(nullptr, sizeof(StateFile), PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
     if (page == MAP_FAILED) std::abort();
     ::close(file);
-    return static_cast<const std::atomic<DiskState>*>(page);
+    return static_cast<StateFile*>(page);
   }();
   return *state;
+}
+
+DiskState CurrentState() { return SharedState().state; }
+
+void StallWhile(DiskState state) {
+  while (CurrentState() == state) {
+    SharedState().has_stalled = true;
+    ::usleep(kPollMicroseconds);
+  }
 }
 
 // Negative for sockets, folders and the like, and for the file that the broker logs to.
@@ -76,20 +98,19 @@ bool TakeSpace(off_t bytes) {
 }
 
 // Takes the disk's time. The errno for whoever needs room on it, or 0.
-int Refusal(int fd, off_t bytes) {
+int Refusal(int fd, off_t bytes, DiskState hangs_in = DiskState::kWritesHung) {
   const DiskState state = CurrentState();
   if (state == DiskState::kSound || state == DiskState::kLow || SizeOnDisk(fd) < 0) return 0;
   if (state == DiskState::kFull) return ENOSPC;
   if (state == DiskState::kFullUntilFreed) return TakeSpace(bytes) ? 0 : ENOSPC;
   if (state == DiskState::kBroken) return EIO;
-  do {
-    ::usleep(kSlowMicroseconds);
-  } while (CurrentState() == DiskState::kHung);
+  if (state == DiskState::kSlow) ::usleep(kSlowMicroseconds);
+  if (state == DiskState::kHung || state == hangs_in) StallWhile(state);
   return 0;
 }
 
-bool Refuses(int fd, size_t bytes) {
-  const int error = Refusal(fd, static_cast<off_t>(bytes));
+bool Refuses(int fd, size_t bytes, DiskState hangs_in = DiskState::kWritesHung) {
+  const int error = Refusal(fd, static_cast<off_t>(bytes), hangs_in);
   if (error != 0) errno = error;
   return error != 0;
 }
@@ -108,10 +129,41 @@ void SetSyncedSize(int fd, off_t size) {
 // What is appended while the fsync is under way need not be safe.
 int SyncAndNote(int fd, int (*sync)(int)) {
   const off_t size = SizeOnDisk(fd);
-  if (CurrentState() != DiskState::kFull && Refuses(fd, 0)) return -1;
+  if (CurrentState() != DiskState::kFull && Refuses(fd, 0, DiskState::kFsyncsHung)) return -1;
   const int result = sync(fd);
   if (result == 0 && size > SyncedSize(fd)) SetSyncedSize(fd, size);
   return result;
+}
+
+// A read of a mapped file makes no call that could be intercepted. But the broker first asks
+// mincore whether the pages are cached. While reads hang, those pages are reported as absent and
+// made inaccessible, and the thread that touches one waits in the signal handler.
+const auto kPageBytes = static_cast<size_t>(::getpagesize());
+std::atomic<int> evictions = 0;
+struct sigaction previous_handler;
+
+void OnPageFault(int signal, siginfo_t* info, void*) {
+  [[gnu::tls_model("initial-exec")]] static thread_local std::pair<char*, int> last_fault;
+  auto* const address = static_cast<char*>(info->si_addr);
+  const std::pair fault(address, evictions.load());
+  const bool repeats = std::exchange(last_fault, fault) == fault;
+  if (info->si_code != SEGV_ACCERR || repeats) {  // a real crash
+    ::sigaction(signal, &previous_handler, nullptr);
+    return;
+  }
+  StallWhile(DiskState::kReadsHung);
+  ::mprotect(address - reinterpret_cast<std::uintptr_t>(address) % kPageBytes, 1, PROT_READ);
+}
+
+int Evict(void* pages, size_t size) {
+  [[maybe_unused]] static const int installed = [] {
+    struct sigaction action = {};
+    action.sa_sigaction = OnPageFault;
+    action.sa_flags = SA_SIGINFO | SA_ONSTACK;
+    return ::sigaction(SIGSEGV, &action, &previous_handler);
+  }();
+  ++evictions;
+  return ::mprotect(pages, size, PROT_NONE);
 }
 
 // The C library's own function of that name.
@@ -123,6 +175,19 @@ Function* Original(const char* name) {
 }  // namespace
 
 extern "C" {
+
+int mincore(void* pages, size_t size, unsigned char* cached) noexcept {
+  static auto* const original = Original<int(void*, size_t, unsigned char*)>("mincore");
+  if (CurrentState() != DiskState::kReadsHung) return original(pages, size, cached);
+  std::fill_n(cached, (size + kPageBytes - 1) / kPageBytes, 0);
+  return Evict(pages, size);
+}
+
+ssize_t pread(int fd, void* data, size_t size, off_t offset) {
+  static auto* const original = Original<ssize_t(int, void*, size_t, off_t)>("pread");
+  StallWhile(DiskState::kReadsHung);
+  return original(fd, data, size, offset);
+}
 
 ssize_t write(int fd, const void* data, size_t size) {
   static auto* const original = Original<decltype(::write)>("write");

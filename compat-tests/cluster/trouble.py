@@ -16,6 +16,7 @@ from procedures import Procedures
 LENGTHS = (0.2, 6.0)
 # Around the ten seconds after which a full disk leaves its partitions to others.
 DISK_LENGTHS = (0.2, 15.0)
+HANGS = (State.HUNG, State.WRITES_HUNG, State.FSYNCS_HUNG, State.READS_HUNG)
 
 
 class Trouble:
@@ -51,7 +52,7 @@ class Trouble:
                 self.cut_power: 3,
                 self.fill_disk: 2,
                 self.slow_disk_down: 2,
-                self.hang_disk: 1,
+                self.hang_disk: 3,
                 self.break_disk: 1,
             }
         # They copy and replace a broker's only log directory; test_disks leaves a second one.
@@ -208,9 +209,11 @@ class Trouble:
 
     def hang_disk(self) -> str:
         broker, disk = self._disk()
-        with disk.being(State.HUNG):
+        state = self._random.choice(HANGS)
+        with disk.being(state):
             seconds = self._wait(DISK_LENGTHS)
-        return f"the disk of broker {broker} hung for {seconds:.1f} s"
+            effect = "" if disk.has_stalled() else ", which stalled nothing"
+        return f"the disk of broker {broker} was {state.name} for {seconds:.1f} s{effect}"
 
     def break_disk(self) -> str:
         broker, disk = self._disk()

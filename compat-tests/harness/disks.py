@@ -14,7 +14,10 @@ SYNCED = "user.synced"  # the attribute in which faulty_disk.cc notes a file's s
 class State(enum.Enum):
     SOUND = b"."
     SLOW = b"s"
-    HUNG = b"h"
+    HUNG = b"h"  # writes and fsyncs
+    WRITES_HUNG = b"w"
+    FSYNCS_HUNG = b"y"
+    READS_HUNG = b"r"  # pread, and the mapped segments of busy partitions
     LOW = b"l"  # below the free space at which a broker refuses records
     FULL = b"f"
     FULL_UNTIL_FREED = b"u"  # what the program deletes or truncates can be written again
@@ -30,7 +33,8 @@ class Disk:
     def __init__(self, folder: pathlib.Path) -> None:
         self._folder = folder
         self._state = folder / "disk-state"
-        self._state.write_bytes(State.SOUND.value)
+        self._state.touch()
+        self._set(State.SOUND)
         library = pathlib.Path(os.environ["COMPAT_BUILD_DIR"], "tests", "libcompat_faulty_disk.so")
         self.environment = {
             "LD_PRELOAD": f"{library.resolve(strict=True)} {os.environ.get('LD_PRELOAD', '')}",
@@ -46,6 +50,10 @@ class Disk:
             yield
         finally:
             self._set(State.SOUND)
+
+    def has_stalled(self) -> bool:
+        """Whether a thread has had to wait since the disk began to hang."""
+        return bool(self._state.read_bytes()[1])
 
     def lose_power(self, chance: random.Random) -> int:
         """Each file keeps some or none of what was not fsynced; names stay. Returns how many bytes
@@ -63,7 +71,7 @@ class Disk:
 
     def _set(self, state: State) -> None:
         with open(self._state, "r+b") as file:  # in place: the program has mapped it
-            file.write(state.value)
+            file.write(state.value + b"\0")
 
     def _files(self) -> list[pathlib.Path]:
         return sorted(path for path in self._folder.glob("data*/**/*") if path.is_file())

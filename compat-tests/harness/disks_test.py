@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 
+import concurrent.futures
 import errno
 import os
 import pathlib
@@ -10,6 +11,7 @@ import tempfile
 import unittest
 
 from harness.disks import Disk, State
+from harness.waiting import wait_until
 
 APPEND = """
 import os, sys
@@ -53,6 +55,16 @@ class DiskTest(unittest.TestCase):
         with self.disk.being(State.SLOW):
             self.assertEqual(self.append(b"new."), 0)
         self.assertEqual(self.file.read_bytes(), b"old.new.")
+
+    def test_writes_and_fsyncs_hang_separately(self) -> None:
+        pool = self.enterContext(concurrent.futures.ThreadPoolExecutor())
+        for state, written in (State.WRITES_HUNG, b""), (State.FSYNCS_HUNG, b"new."):
+            before = self.file.read_bytes()
+            with self.disk.being(state):
+                appended = pool.submit(self.append, b"new.", sync=True)
+                wait_until(self.disk.has_stalled, "the stall", 60)
+                self.assertEqual(self.file.read_bytes(), before + written)
+            self.assertEqual(appended.result(), 0)
 
 
 if __name__ == "__main__":
