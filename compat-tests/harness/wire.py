@@ -69,6 +69,25 @@ def decode(name: str, version: int, data: bytes) -> Fields:
     return fields
 
 
+def encode_request(api: str, version: int, fields: Fields) -> tuple[int, bytes]:
+    """The API key, and what follows the client id."""
+    request = messages()[api + "Request"]
+    assert request.key is not None
+    tags = b"\0" if _is_flexible(request, version) else b""
+    return request.key, tags + encode(request.name, version, fields)
+
+
+def frame_of(key: int, version: int, correlation_id: int, client_id: bytes, body: bytes) -> bytes:
+    frame = struct.pack(">hhih", key, version, correlation_id, len(client_id)) + client_id + body
+    return struct.pack(">i", len(frame)) + frame
+
+
+def decode_response(api: str, version: int, frame: bytes) -> Fields:
+    response = messages()[api + "Response"]
+    has_tags = _is_flexible(response, version) and api != "ApiVersions"
+    return decode(response.name, version, frame[5 if has_tags else 4 :])
+
+
 class WireClient:
     """One connection. A request that the broker will not answer ends it: EOFError."""
 
@@ -89,10 +108,8 @@ class WireClient:
         return self.receive(api, version)
 
     def send(self, api: str, version: int, fields: Fields) -> None:
-        request = messages()[api + "Request"]
-        assert request.key is not None
-        tags = b"\0" if _is_flexible(request, version) else b""
-        self.send_encoded(request.key, version, tags + encode(request.name, version, fields))
+        key, body = encode_request(api, version, fields)
+        self.send_encoded(key, version, body)
 
     def call_encoded(self, key: int, version: int, body: bytes) -> bytes:
         """For loads, which must not measure the codec. Returns what follows the correlation id."""
@@ -101,18 +118,13 @@ class WireClient:
 
     def send_encoded(self, key: int, version: int, body: bytes) -> None:
         self._correlation_id += 1
-        header = struct.pack(">hhih", key, version, self._correlation_id, len(self._client_id))
-        frame = header + self._client_id + body
-        self.socket.sendall(struct.pack(">i", len(frame)) + frame)
+        self.socket.sendall(frame_of(key, version, self._correlation_id, self._client_id, body))
 
     def read_frame(self) -> bytes:
         return self.read(struct.unpack(">i", self.read(4))[0])
 
     def receive(self, api: str, version: int) -> Fields:
-        frame = self.read_frame()
-        response = messages()[api + "Response"]
-        has_tags = _is_flexible(response, version) and api != "ApiVersions"
-        return decode(response.name, version, frame[5 if has_tags else 4 :])
+        return decode_response(api, version, self.read_frame())
 
     def close(self) -> None:
         self.socket.close()
