@@ -12,6 +12,6 @@ export COMPAT_RECOVERY=rebootstrap # harness/committed.py says why
 python=$(python3 -c 'import sys; from harness import packages; print(packages.python_with(*sys.argv[1:]))' \
   "$COMPAT_WORK_DIR" "$here/../python/requirements.txt")
 cd "$here"
-[ $# -gt 0 ] || "$python" -m harness.unit harness.disks_test harness.network_test \
+[ $# -gt 0 ] || "$python" -m harness.unit harness.disks_test harness.history_test harness.network_test \
   harness.readers_test harness.replicas_test harness.stored_test
 exec "$python" run_cluster.py "$@"
