@@ -115,6 +115,16 @@ compat_suite(cluster 40 LONG PART verify ARGUMENTS test_verify)
 compat_suite(cluster 30 LONG PART replica_tools ARGUMENTS test_replica_tools)
 compat_suite(cluster 60 LONG SANITIZED PART bad_disks ARGUMENTS test_bad_disks)
 compat_suite(cluster 30 LONG SANITIZED PART stalled_leader ARGUMENTS test_stalled_leader)
+compat_suite(cluster 40 LONG PART stall_sample ARGUMENTS test_stalls.SampleTest)
+compat_suite(cluster 25 LONG PART stall_oracles ARGUMENTS test_stalls.OracleTest)
+foreach(part RANGE 1 7)
+  compat_suite(cluster 130 LONG PART stall_timeouts_${part} ARGUMENTS test_stalls.TimeoutsTest
+    ENVIRONMENT COMPAT_SHARD=${part}/7)
+endforeach()
+foreach(part RANGE 1 3)
+  compat_suite(cluster 130 LONG PART stall_leader_changes_${part}
+    ARGUMENTS test_stalls.LeaderChangesTest ENVIRONMENT COMPAT_SHARD=${part}/3)
+endforeach()
 compat_suite(share 50 LONG PART cluster_limits ARGUMENTS test_state_limit.FailoverTest
   test_low_disks.ClusterTest)
 compat_suite(controller 60 LONG)
