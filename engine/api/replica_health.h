@@ -20,6 +20,9 @@ struct ReplicaHealth {
 
   bool is_unreadable = false;  // a read has met damage that is not repaired yet
   bool has_hole = false;       // damage has taken records that it has yet to fetch again
+  // Records from before the restart are not committed yet. Markers among them count for the last
+  // stable offset, although outside the ISR they may have diverged, and end the wrong transaction.
+  bool has_unconfirmed_tail = false;
   std::uint8_t marks = 0;
 
   // As found when the log was opened.

@@ -27,6 +27,7 @@ ReplicaLog::ReplicaLog(Options options, const LogConfig& config)
 // ---- The stored state ----
 
 void ReplicaLog::Restore(PartitionState stored) {
+  stored.transactions().KeepUnreplicated(state_.transactions(), stored.found_end());
   state_ = std::move(stored);
   ++reloads_;
   ForgetEarlierTier();
@@ -34,6 +35,7 @@ void ReplicaLog::Restore(PartitionState stored) {
   // An epoch without records is in memory only, unless it was stored with a new log start offset.
   follows_ ? state_.ForgetEmptyEpochs() : state_.BeginEpoch(role_epoch_);
   log_end_ = state_.next_offset();
+  loaded_end_ = std::min(loaded_end_, log_end_);
   earlier_appends_end_ = Offset(0);
   // A damaged disk may have lost either end of the log.
   high_watermark_ = std::clamp(high_watermark_, state_.log_start(), log_end_);
@@ -225,6 +227,7 @@ ReplicaHealth ReplicaLog::health() const {
   ReplicaHealth health = health_;
   health.is_unreadable = is_unreadable;
   health.has_hole = state_.hole().has_value();
+  health.has_unconfirmed_tail = high_watermark_ < loaded_end_;
   return health;
 }
 

@@ -270,6 +270,7 @@ class ReplicaLog : public PartitionLog,
   std::uint64_t leaderships_ended_ GUARDED_BY(mutex_) = 0;  // since Open
   Offset replicated_to_ GUARDED_BY(mutex_) = kEndless;
   Offset earlier_appends_end_ GUARDED_BY(mutex_){0};  // the next offset at the last role change
+  Offset loaded_end_ GUARDED_BY(mutex_) = kEndless;   // of what is left from an earlier process
   ReplicaWaits waits_ GUARDED_BY(mutex_);
   bool is_answering_ GUARDED_BY(mutex_) = false;  // AnswerReplicated
   Offset last_stable_ GUARDED_BY(mutex_);

@@ -80,6 +80,12 @@ format::AbortedTxn TransactionIndex::Abort(ProducerId id, Offset first_offset,
   return aborted;
 }
 
+void TransactionIndex::KeepUnreplicated(const TransactionIndex& earlier, Offset log_end) {
+  for (const auto& [first, marker] : earlier.open_) {
+    if (marker != kNoOffset && marker < log_end) open_.emplace(first, marker);
+  }
+}
+
 Offset TransactionIndex::LastStable(Offset high_watermark) {
   while (!open_.empty()) {
     const auto [first, marker] = *open_.begin();

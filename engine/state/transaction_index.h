@@ -38,6 +38,9 @@ class TransactionIndex {
   // Forgets aborted transactions of which log compaction has left nothing.
   void Forget(const std::vector<format::AbortedTxn>& spent);
 
+  // Takes over those that have ended below `log_end`, but still count as open. That is not stored.
+  void KeepUnreplicated(const TransactionIndex& earlier, Offset log_end);
+
   // As read from the state family, in the order of its keys.
   void RestoreAborted(const format::AbortedTxn& txn);
 

@@ -69,9 +69,7 @@ class FetchPassReplicaTest : public ::testing::Test {
 };
 
 TEST_F(FetchPassReplicaTest, ARecordIsNotServedIfItsAbortMarkerIsTruncatedDuringTheRead) {
-  log_->ReplicatedTo(kEpoch, Offset(1));
-  log_->ResumeStore();  // as after a restart, the transaction counts as ended
-  ASSERT_EQ(log_->offsets().last_stable, Offset(1));
+  log_->ReplicatedTo(kEpoch, Offset(2));
   DuringNextRead([this] {
     EXPECT_TRUE(log_->BecomeFollower(kEpoch + 1));
     log_->Truncate(kEpoch + 1, Offset(1), [](const Status& status) { EXPECT_TRUE(status); });
@@ -111,6 +109,14 @@ TEST_F(FetchPassReplicaTest, AFollowerDoesNotTruncateWhatTheLeaderHasYetToWrite)
   EXPECT_EQ(FetchAsFollower(5, 1, 0).error, ErrorCode::kNotLeaderOrFollower);
   log_->SetEarlierWrites(false);
   EXPECT_TRUE(FetchAsFollower(5, 1, 0).diverging_epoch);
+}
+
+TEST_F(FetchPassReplicaTest, AReloadDoesNotEndATransactionWhoseMarkerIsNotReplicated) {
+  log_->ReplicatedTo(kEpoch, Offset(1));
+  log_->ResumeStore();
+  EXPECT_EQ(Fetch({}, {.bound = FetchBound::kLastStableOffset}).last_stable_offset, Offset(0));
+  log_->ReplicatedTo(kEpoch, Offset(2));
+  EXPECT_EQ(Fetch({}, {.bound = FetchBound::kLastStableOffset}).last_stable_offset, Offset(2));
 }
 
 }  // namespace

@@ -25,7 +25,8 @@ ReplicaPlan PlanForReplica(const engine::ReplicaHealth& health, const PartitionI
                            BrokerId self, const TopicConfig& topic, int failed_repairs) {
   using enum engine::ReplicaMark;
   ReplicaPlan plan;
-  plan.serves_as_follower = !health.has_hole && (!health.was_outdated || partition.IsInSync(self));
+  const bool may_differ = health.was_outdated || health.has_unconfirmed_tail;
+  plan.serves_as_follower = !health.has_hole && (!may_differ || partition.IsInSync(self));
   plan.is_listed_as_damaged = health.is_unreadable || health.Has(kFoundWrong);
   plan.is_last_resort = health.has_hole;
   plan.hands_over = partition.leader == self && (health.is_unreadable || health.Has(kProvenWrong));

@@ -116,5 +116,10 @@ TEST(ReplicaPlanTest, AWrongLeaderHandsOverAndNothingIsDeleted) {
   EXPECT_EQ(Plan(Marked(kFoundWrong, kProvenWrong), kLost, kCompact, 3), "listed");
 }
 
+TEST(ReplicaPlanTest, ATailThatMayHaveDivergedHidesAFollowerFromConsumers) {
+  EXPECT_EQ(Plan({.has_unconfirmed_tail = true}, kBehind), "hidden");
+  EXPECT_EQ(Plan({.has_unconfirmed_tail = true}, kInIsr), "");
+}
+
 }  // namespace
 }  // namespace gneiss::server::replica_plan_test
