@@ -65,7 +65,9 @@ class VerifyTest(ClusterToolCase):
         self.assertIn(
             "t-0 on broker 1 is wrong: it serves the aborted transaction at offset 0", out
         )
-        self.cluster.wait_for(lambda: self.cluster.leader("t") != 1, "the wrong leader to hand over")
+        self.cluster.wait_for(
+            lambda: self.cluster.leader("t") != 1, "the wrong leader to hand over"
+        )
         self.cluster.brokers[1].kill()
         self.cluster.start_and_wait(self.cluster.brokers[1])
         self.cluster.wait_until_complete()

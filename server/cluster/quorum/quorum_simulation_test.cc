@@ -114,9 +114,9 @@ class SimulatedQuorum final : public testing::PartitionController {
 
   void Unfence(int id, std::int64_t) override { Ask(Target(), quorum_.Heartbeat(id)); }
 
-  void ReportLogEnd(int id, std::int64_t broker_epoch, const engine::PartitionLog& log) override {
-    protocol::ReportLogEndsRequest request{
-        id, broker_epoch, {DescribeLogEnd(log, log.leader_epoch())}};
+  void ReportLogEnd(int id, std::int64_t broker_epoch, const engine::PartitionLog& log,
+                    LeaderEpoch current) override {
+    protocol::ReportLogEndsRequest request{id, broker_epoch, {DescribeLogEnd(log, current)}};
     request.partitions.front().topic_id = topic_id_;
     Ask(Target(), request);
   }

@@ -99,6 +99,11 @@ class ReplicaFetcherTest : public ::testing::TestWithParam<Serves> {
     followed_.BecomeFollower(PartitionOf(index, epoch), image);
   }
   MemoryPartitionLog& log(std::size_t index) { return *logs_.at(index); }
+  // With a new log, since none goes back to an earlier epoch.
+  void LeadInFirstEpoch(std::size_t index) {
+    logs_.at(index) = std::make_shared<MemoryPartitionLog>(log(index).topic_partition(), TopicId());
+    EXPECT_TRUE(log(index).BecomeLeader(LeaderEpoch(0), engine::Replication::kReplicated));
+  }
 
   static constexpr std::int16_t kShips = protocol::FetchWriteBatchesRequest::kApiKey;
 
@@ -251,7 +256,7 @@ TEST_P(ReplicaFetcherTest, ALogThatGrowsAfterTheRequestIsAskedForAnew) {
 }
 
 TEST_P(ReplicaFetcherTest, WhatTheLeaderDoesNotHaveIsCut) {
-  EXPECT_TRUE(log(0).BecomeLeader(LeaderEpoch(0), engine::Replication::kReplicated).has_value());
+  LeadInFirstEpoch(0);
   log(0).Put(5);
   log(0).Put(5);
   EXPECT_TRUE(log(0).BecomeFollower(kEpoch).has_value());
@@ -266,8 +271,7 @@ TEST_P(ReplicaFetcherTest, WhatTheLeaderDoesNotHaveIsCut) {
 TEST_P(ReplicaFetcherTest, NothingIsTruncatedForADistrustedLeaderUnlessCompactionExplainsIt) {
   distrusts_ = true;
   for (const std::size_t index : {std::size_t{0}, kCompacted}) {
-    EXPECT_TRUE(
-        log(index).BecomeLeader(LeaderEpoch(0), engine::Replication::kReplicated).has_value());
+    LeadInFirstEpoch(index);
     log(index).Put(10);
     EXPECT_TRUE(log(index).BecomeFollower(kEpoch).has_value());
     leader_.Put(index, 12);

@@ -76,6 +76,7 @@ void Broker::BeginIncarnation() {
   fetcher_.Stop();
   is_applying_ = does_log_lead_ = false;
   observed_ = {};
+  loaded_end_ = log().store().end();
   last_acknowledged_ = kNoOffset;
   pending_appends_ = failed_repairs_ = 0;
   Post([this] { Tick(); });
@@ -94,7 +95,8 @@ void Broker::Tick() {
   if (is_applying_) return;
   Repair();
   world_.controller.Unfence(id_, epoch_);
-  if (image_.partition.leader < BrokerId(0)) world_.controller.ReportLogEnd(id_, epoch_, log());
+  if (image_.partition.leader < BrokerId(0))
+    world_.controller.ReportLogEnd(id_, epoch_, log(), image_.partition.leader_epoch);
   // As PartitionTable::OpenDeferred.
   if ((image_.partition.leader == BrokerId(id_) && !partition_->leads) || plan().is_discarded)
     ApplyImage();
@@ -227,17 +229,17 @@ void Broker::Append(const records::ValidatedBatch& batch, const engine::AppendTe
                     engine::AppendDone done) {
   ++pending_appends_;
   const Oracle::BatchId id = batch.header.max_timestamp;
-  log().Append(
-      batch, terms,
-      [this, id, terms, done = std::move(done)](Result<engine::AppendResult> result) mutable {
-        --pending_appends_;
-        world_.Trace("broker", id_, "responds to batch", id,
-                     result ? result->base_offset : kNoOffset,
-                     result ? "" : result.error().detail.c_str());
-        if (image_.partition.leader_epoch > terms.as + 1) ++world_.coverage.appends_across_epochs;
-        if (result) CheckResponse(id, terms.acks, *result);
-        done(std::move(result));
-      });
+  auto check = [this, id, terms, incarnation = process_.incarnation,
+                done = std::move(done)](Result<engine::AppendResult> result) mutable {
+    if (incarnation != process_.incarnation) return;  // a stalled read has outlived its process
+    --pending_appends_;
+    world_.Trace("broker", id_, "responds to batch", id, result ? result->base_offset : kNoOffset,
+                 result ? "" : result.error().detail.c_str());
+    if (image_.partition.leader_epoch > terms.as + 1) ++world_.coverage.appends_across_epochs;
+    if (result) CheckResponse(id, terms.acks, *result);
+    done(std::move(result));
+  };
+  log().Append(batch, terms, std::move(check));
 }
 
 void Broker::CheckResponse(Oracle::BatchId id, engine::Acks acks,
@@ -278,7 +280,6 @@ void Broker::Observe() {
   const engine::LogOffsets& now = observed_;
   if (now.reloads != was.reloads) {
     world_.oracle.CheckProducers(log());
-    loaded_end_ = std::max(loaded_end_, now.log_end);
     is_wrong_on_disk_ =
         is_wrong_on_disk_ &&
         log().health().Has(ReplicaMark::kProvenWrong);  // a full truncation clears it
@@ -287,7 +288,9 @@ void Broker::Observe() {
   }
   world_.Trace("broker", id_, "has", now.log_start, now.last_stable, now.high_watermark,
                now.log_end, "reloads", now.reloads);
-  if (now.high_watermark < was.high_watermark) world_.oracle.Blame("a high watermark goes back");
+  const bool was_reset = now.rewind_id != was.rewind_id && now.log_start == now.log_end;
+  if (now.high_watermark < was.high_watermark && !was_reset)
+    world_.oracle.Blame("a high watermark goes back");
   world_.oracle.NoteCommitted(log(), std::max(was.high_watermark, now.log_start),
                               now.high_watermark, image_.partition.leader_epoch);
 }

@@ -56,7 +56,9 @@ class Builder:
         entries = json.loads((build / "compile_commands.json").read_text())
         command = next(e["command"] for e in entries if "gneiss_simulation.dir" in e["command"])
         self.compiler = [*shlex.split(command.partition(" -o ")[0]), "-w", "-O1"]
-        link = subprocess.check_output(["ninja", "-t", "commands", "-s", PROGRAM], cwd=build, text=True)
+        link = subprocess.check_output(
+            ["ninja", "-t", "commands", "-s", PROGRAM], cwd=build, text=True
+        )
         self.linker = shlex.split(link.split("&&")[1])
 
     def compile(self, file: str, text: str) -> str:
@@ -85,7 +87,13 @@ def simulate(mutation: Mutation, builder: Builder, unchanged: dict[str, str]) ->
     if mutation.seed is not None:
         env["GNEISS_REPLICATION_SEED"] = str(mutation.seed)
         env["GNEISS_REPLICATION_SEEDS"] = str(RARE_FAULT_SEEDS)
-    run = subprocess.run([program, "--gtest_filter=*NothingIsLost*"], env=env, capture_output=True, text=True, check=False)
+    run = subprocess.run(
+        [program, "--gtest_filter=*NothingIsLost*"],
+        env=env,
+        capture_output=True,
+        text=True,
+        check=False,
+    )
     program.unlink()
     if found := re.search(r'Which is: "(.+?)".*?SEED=(\d+)', run.stdout, re.DOTALL):
         return f"seed {found[2]}: {found[1]}"
@@ -107,7 +115,10 @@ def main() -> int:
         return 0
     mutations = [one for one in mutations if re.search("|".join(flags.patterns), one.name)]
     missed = 0
-    with tempfile.TemporaryDirectory() as work, concurrent.futures.ThreadPoolExecutor(flags.jobs) as pool:
+    with (
+        tempfile.TemporaryDirectory() as work,
+        concurrent.futures.ThreadPoolExecutor(flags.jobs) as pool,
+    ):
         builder = Builder(flags.build_dir.resolve(), pathlib.Path(work))
         objects = pool.map(builder.compile, files, map(source, files))
         unchanged = dict(zip(files, objects, strict=True))

@@ -45,7 +45,7 @@ class Oracle {
   // The high watermark of `log` has passed [from, to), in that leader epoch.
   void NoteCommitted(const testing::SteppedLog& log, Offset from, Offset to, LeaderEpoch epoch);
   void CheckAcknowledged(BatchId id, const engine::AppendResult& result);
-  // A replica does not know whether the markers that it has loaded, below `loaded_end`, are
+  // A replica does not know whether the markers from before its restart, below `loaded_end`, are
   // replicated. Neither does Kafka's.
   void CheckConsumed(Offset from, const FetchedPartition& fetched, Offset loaded_end);
   // The replica ends no earlier than what was committed before that leader epoch.

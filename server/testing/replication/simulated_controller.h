@@ -55,7 +55,7 @@ class PartitionController {
   virtual std::int32_t min_isr() const { return 2; }
   virtual bool elects_longest_log() const { return false; }
   virtual void ReportLogEnd(int /*id*/, std::int64_t /*broker_epoch*/,
-                            const engine::PartitionLog& /*log*/) {}
+                            const engine::PartitionLog& /*log*/, LeaderEpoch /*current*/) {}
   virtual void OnProcessEnded(int /*id*/) {}
   virtual void Pass(std::chrono::milliseconds /*time*/) {}
   virtual void Heal() {}  // no more faults
