@@ -76,6 +76,9 @@ class SharePartitionLeaderTest : public ::testing::Test {
     ASSERT_TRUE(log_->BecomeFollower(LeaderEpoch(2)));
     log_->AppendFetched(LeaderEpoch(2), batches, [](const Status& done) { EXPECT_TRUE(done); });
     ASSERT_TRUE(log_->BecomeLeader(LeaderEpoch(3)));
+    for (const auto& [header, bytes] : log_->batches()) {  // a follower has filled the gaps
+      if (header.record_count == 0) log_->store().Apply({.removed = {header.last_offset()}});
+    }
   }
 
   engine::testing::ManualClock clock_;

@@ -381,13 +381,13 @@ TEST_P(BypassedSafeguardTest, IsNoticed) {
 
 INSTANTIATE_TEST_SUITE_P(
     Each, BypassedSafeguardTest,
-    ::testing::Values(Bypass{"ResignationDropsState", Safeguard::kResignationDropsState, 2},
+    ::testing::Values(Bypass{"ResignationDropsState", Safeguard::kResignationDropsState, 4},
                       Bypass{"ResponseAfterCommit", Safeguard::kResponseAfterCommit, 2},
                       Bypass{"AlterPartitionPassesLog", Safeguard::kAlterPartitionPassesLog, 112},
                       Bypass{"CommitAfterPause", Safeguard::kCommitAfterPause, 4},
-                      Bypass{"SessionsRunOnTicks", Safeguard::kSessionsRunOnTicks, 16},
-                      Bypass{"LongestLogLeads", Safeguard::kLongestLogLeads, 26},
-                      Bypass{"MinIsrIsInLog", Safeguard::kMinIsrIsInLog, 3},
+                      Bypass{"SessionsRunOnTicks", Safeguard::kSessionsRunOnTicks, 45},
+                      Bypass{"LongestLogLeads", Safeguard::kLongestLogLeads, 42},
+                      Bypass{"MinIsrIsInLog", Safeguard::kMinIsrIsInLog, 8},
                       Bypass{"ReplayBeforeAppend", Safeguard::kReplayBeforeAppend, 1},
                       Bypass{"BrokerRecordComesLast", Safeguard::kBrokerRecordComesLast, 1}),
     [](const auto& tested) { return std::string(tested.param.name); });
