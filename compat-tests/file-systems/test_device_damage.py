@@ -2,6 +2,7 @@
 """Bytes change on the device while the page cache has the file."""
 
 import pathlib
+import re
 import subprocess
 
 from harness import records
@@ -43,17 +44,18 @@ class DeviceDamageTest(VolumeCase):
     def test_the_scan_replaces_the_wals_and_the_ssts_of_state_and_metadata(self) -> None:
         self.deploy(1, FAST_SCAN)
         self._write("log")
-        for _ in ("in the WALs", "in the SSTs that replace them"):
+        left = [
+            rf"{db}/\d+\.{kind}" for db in (r"store-\d+", "metadata") for kind in ("log", "sst")
+        ]
+        # First the WALs, then the SSTs that replace them. An append may undo the damage.
+        for _ in range(10):
             self.volumes[0].damage(b"orders")
             self._await_scan()
-        said = self.nodes[0].log.read_text()
-        for name in (
-            r"store-\d+/\d+\.log",
-            r"store-\d+/\d+\.sst",
-            r"metadata/\d+\.log",
-            r"metadata/\d+\.sst",
-        ):
-            self.assertRegex(said, f'rewritten from memory.*{name}.*result="OK"')
+            said = self.nodes[0].log.read_text()
+            left = [one for one in left if not re.search(f'from memory.*{one}.*result="OK"', said)]
+            if not left:
+                break
+        self.assertEqual(left, [])
         self.nodes[0].kill()
         self.assertNotRegex(self._repair(), r"metadata damaged|file=\d+\.log")
         self.reboot()
