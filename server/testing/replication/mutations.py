@@ -68,7 +68,7 @@ class Builder:
         return f"{path}.o"
 
     def link(self, name: str, objects: list[str]) -> pathlib.Path:
-        program = self.work / name / pathlib.Path(PROGRAM).name
+        program = self.work / name / "replication_simulation_test"  # which selects its cases
         program.parent.mkdir()
         linker, *words = [str(program) if word == PROGRAM else word for word in self.linker]
         command = [linker, "-Wl,--allow-multiple-definition", *objects, *words]
@@ -97,8 +97,11 @@ def simulate(mutation: Mutation, builder: Builder, unchanged: dict[str, str]) ->
     program.unlink()
     if found := re.search(r'Which is: "(.+?)".*?SEED=(\d+)', run.stdout, re.DOTALL):
         return f"seed {found[2]}: {found[1]}"
-    found = re.search(r"Check failed.*", run.stderr)
-    return found[0] if found else None
+    if found := re.search(r"Check failed.*", run.stderr):
+        return found[0]
+    if run.returncode != 0:
+        print(f"{mutation.name} ends with {run.returncode}:\n{run.stdout}{run.stderr}", flush=True)
+    return None
 
 
 def main() -> int:
