@@ -115,7 +115,7 @@ compat_suite(cluster 40 LONG PART verify ARGUMENTS test_verify)
 compat_suite(cluster 30 LONG PART replica_tools ARGUMENTS test_replica_tools)
 compat_suite(cluster 60 LONG SANITIZED PART bad_disks ARGUMENTS test_bad_disks)
 compat_suite(cluster 30 LONG SANITIZED PART stalled_leader ARGUMENTS test_stalled_leader)
-compat_suite(cluster 40 LONG PART stall_sample ARGUMENTS test_stalls.SampleTest)
+compat_suite(cluster 40 LONG SANITIZED PART stall_sample ARGUMENTS test_stalls.SampleTest)
 compat_suite(cluster 25 LONG PART stall_oracles ARGUMENTS test_stalls.OracleTest)
 foreach(part RANGE 1 7)
   compat_suite(cluster 130 LONG PART stall_timeouts_${part} ARGUMENTS test_stalls.TimeoutsTest
