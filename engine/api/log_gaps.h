@@ -17,6 +17,11 @@ Result<bool> AllHeaders(const PartitionLog& log, Offset from, Offset end,
 // Whether each offset of [from, end) has a record. Blocks.
 Result<bool> HasAllRecords(const PartitionLog& log, Offset from, Offset end);
 
+// The leader epoch of the record or gap before `end`.
+inline LeaderEpoch EpochBefore(const PartitionLog& log, Offset end) {
+  return end > Offset(0) ? log.EpochAt(end - 1) : kNoLeaderEpoch;
+}
+
 // As PartitionLog::EndOffsetForEpoch, but the next epoch starts with its first real batch. Reads
 // the log. Nothing: with ReadTier::kMemory, if that would block.
 std::optional<EpochEnd> EndOfEpochForConsumer(const PartitionLog& log, LeaderEpoch epoch,

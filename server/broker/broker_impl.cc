@@ -408,8 +408,7 @@ void BrokerImpl::OpenCoordinators() {
     };
     markers.lacks_replicas = [](const Partition& partition) {
       // A stalled disk must not keep the marker from the next leader.
-      return LacksReplicas(partition.replicas) ||
-             (partition.replicas != nullptr && partition.replicas->is_closed());
+      return LacksReplicas(partition.replicas) || HasLeadershipEnded(partition.replicas);
     };
   }
   transaction_markers_ = std::make_unique<TransactionMarkers>(

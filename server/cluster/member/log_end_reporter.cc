@@ -7,6 +7,7 @@
 #include <chrono>
 #include <utility>
 
+#include "engine/api/log_gaps.h"
 #include "server/cluster/controller/replication/election_plans.h"
 #include "server/metadata/recovery_plan.h"
 #include "server/replica/health/replica_plan.h"
@@ -30,7 +31,7 @@ protocol::ReportLogEndsRequest::PartitionLogEnd DescribeLogEnd(const engine::Par
   return {.topic_id = log.topic_id(),
           .partition_index = log.topic_partition().partition.value(),
           .current_leader_epoch = current.value(),
-          .last_epoch = (end > Offset(0) ? log.EpochAt(end - 1) : kNoLeaderEpoch).value(),
+          .last_epoch = EpochBefore(log, end).value(),
           .log_end_offset = end.value()};
 }
 

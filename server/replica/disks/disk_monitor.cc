@@ -108,8 +108,8 @@ void DiskMonitor::CheckStalls(const engine::Engine& engine) {
 
 void DiskMonitor::RepairAll(const PartitionTable& partitions) {
   std::vector<PartitionPtr> damaged = Replicas(partitions);
-  std::erase_if(damaged, [this](const PartitionPtr& one) {
-    const ReplicaPlan plan = PlanOf(*one);
+  std::erase_if(damaged, [this, image = member_.image()](const PartitionPtr& one) {
+    const ReplicaPlan plan = PlanOf(*image, *one);
     if (plan.leaves_isr || plan.hands_over) ++changes_;
     return !plan.needs_repair();
   });
@@ -147,8 +147,9 @@ void DiskMonitor::RepairAll(const PartitionTable& partitions) {
   }
 }
 
-ReplicaPlan DiskMonitor::PlanOf(const Partition& partition, int failed_repairs) const {
-  const auto topic = member_.image()->FindTopic(partition.topic_id);
+ReplicaPlan DiskMonitor::PlanOf(const MetadataImage& image, const Partition& partition,
+                                int failed_repairs) const {
+  const auto topic = image.FindTopic(partition.topic_id);
   if (topic == nullptr) return {};
   const auto index = static_cast<std::size_t>(partition.tp.partition.value());
   return PlanForReplica(partition.log->health(), topic->partitions[index], config_.node_id,
@@ -194,7 +195,8 @@ void DiskMonitor::CountRepair(const TopicPartition& tp) {
 }
 
 void DiskMonitor::Repair(const PartitionPtr& partition, Retry& retry) {
-  const auto topic = member_.image()->FindTopic(partition->topic_id);
+  const auto image = member_.image();
+  const auto topic = image->FindTopic(partition->topic_id);
   if (topic == nullptr) return;
   const PartitionImage& state =
       topic->partitions[static_cast<std::size_t>(partition->tp.partition.value())];
@@ -205,7 +207,7 @@ void DiskMonitor::Repair(const PartitionPtr& partition, Retry& retry) {
   };
   if (retry.is_being_replaced) retry.failures = kPreferredRepairAttempts;
   set_replaced(false);
-  const ReplicaPlan plan = PlanOf(*partition, retry.failures);
+  const ReplicaPlan plan = PlanOf(*image, *partition, retry.failures);
   Status repaired;
   if (plan.patches) {
     repaired = RepairInPlace(partition, state);

@@ -59,7 +59,8 @@ class DiskMonitor {
   void CheckStalls(const engine::Engine& engine) EXCLUDES(mutex_);
   void RepairAll(const PartitionTable& partitions) EXCLUDES(mutex_);
   void Repair(const PartitionPtr& partition, Retry& retry) EXCLUDES(mutex_);
-  ReplicaPlan PlanOf(const Partition& partition, int failed_repairs = 0) const;
+  ReplicaPlan PlanOf(const MetadataImage& image, const Partition& partition,
+                     int failed_repairs = 0) const;
   Status CheckCanReplace(const PartitionPtr& partition, const PartitionImage& state,
                          ReplicaPlan::Replacement replacement);
   Status RepairInPlace(const PartitionPtr& partition, const PartitionImage& state);

@@ -33,15 +33,13 @@ bool MayComeFromNewerLeader(const FetchItem& item, Offset log_end) {
 
 // A read may stall for long. Records that were deleted meanwhile look like a gap. After a
 // truncation the view may have other records than the checked ones, or lack its abort markers.
-bool HasChangedUnderRead(const FetchItem& item, const engine::LogOffsets& before) {
+// Aborted transactions are forgotten with their records, which would then pass for committed.
+bool HasChangedUnderRead(const FetchItem& item, const engine::LogOffsets& before,
+                         bool lists_aborted) {
   const engine::LogOffsets now = item.partition->log->offsets();
-  return now.reloads != before.reloads || now.log_start > item.target->fetch_offset;
-}
-
-// Then the records and the high watermark that were read may be those of the next leader.
-bool HasLeadershipEnded(const FetchItem& item) {
-  return item.partition != nullptr && item.partition->replicas != nullptr &&
-         item.partition->replicas->is_closed();
+  if (now.reloads != before.reloads || now.log_start > item.target->fetch_offset) return true;
+  return lists_aborted &&
+         (now.local_start > item.target->fetch_offset || now.clean_end != before.clean_end);
 }
 
 // Whether a follower has only records that this log has deleted, together with their leader epoch.
@@ -98,8 +96,9 @@ FetchPass::Progress FetchPass::Run(engine::ReadTier tier) {
   while (next_ < items_.size()) {
     const Outcome outcome = ReadOne(items_[next_], tier, answers_[next_]);
     if (outcome == Outcome::kRead) {
-      if (limits_.follower >= BrokerId(0) && HasLeadershipEnded(items_[next_]) &&
-          answers_[next_].error == ErrorCode::kNone) {
+      // The records and the high watermark that were read may be those of the next leader.
+      if (limits_.follower >= BrokerId(0) && answers_[next_].error == ErrorCode::kNone &&
+          HasLeadershipEnded(items_[next_].partition->replicas)) {
         answers_[next_] = FetchedPartition();
         Refuse(ErrorCode::kNotLeaderOrFollower, answers_[next_]);
       }
@@ -301,10 +300,17 @@ FetchPass::Outcome FetchPass::ReadBatches(const FetchItem& item, engine::ReadTie
   }
   if (view->batches.empty() && read.bytes_max < wanted) return Outcome::kWouldBlock;
   answer.view = std::move(*view);
-  if (answer.aborted && !ListAborted(item, offsets, answer)) return Outcome::kOutdated;
-  if (HasChangedUnderRead(item, offsets)) return Outcome::kOutdated;
-  bytes_ += answer.view.bytes;
   const engine::BatchList& batches = answer.view.batches;
+  const bool needs_aborted = answer.aborted && !batches.empty();
+  const bool lists_aborted = needs_aborted && !answer.view.aborted;
+  if (lists_aborted) {
+    answer.aborted = item.partition->log->AbortedTransactions(item.target->fetch_offset,
+                                                              OffsetBehind(batches.back()));
+  } else if (needs_aborted) {
+    answer.aborted = std::move(answer.view.aborted);
+  }
+  if (HasChangedUnderRead(item, offsets, lists_aborted)) return Outcome::kOutdated;
+  bytes_ += answer.view.bytes;
   if (!batches.empty()) ++views_;
   const bool has_more =
       batches.empty() ? !read.at_least_one_batch : OffsetBehind(batches.back()) < upper_bound;
@@ -315,22 +321,6 @@ FetchPass::Outcome FetchPass::ReadBatches(const FetchItem& item, engine::ReadTie
   needs_thread_ = has_more && read.bytes_max < wanted;
   readable_bytes_ += answer.readable_bytes;
   return Outcome::kRead;
-}
-
-// Those whose records are in the view. False when some may have been forgotten since the view was
-// read, which takes the records with them: they would pass for committed.
-bool FetchPass::ListAborted(const FetchItem& item, const engine::LogOffsets& before,
-                            FetchedPartition& answer) {
-  if (answer.view.batches.empty()) return true;
-  if (answer.view.aborted) {
-    answer.aborted = std::move(answer.view.aborted);
-    return true;
-  }
-  const Offset from = item.target->fetch_offset;
-  const engine::PartitionLog& log = *item.partition->log;
-  answer.aborted = log.AbortedTransactions(from, OffsetBehind(answer.view.batches.back()));
-  const engine::LogOffsets now = log.offsets();
-  return now.local_start <= from && now.clean_end == before.clean_end;
 }
 
 void FetchPass::Refuse(ErrorCode error, FetchedPartition& answer) {

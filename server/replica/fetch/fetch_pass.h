@@ -77,8 +77,6 @@ class FetchPass {
                           const engine::LogOffsets& offsets, FetchedPartition& answer);
   Outcome ReadBatches(const FetchItem& item, engine::ReadTier tier,
                       const engine::LogOffsets& offsets, FetchedPartition& answer);
-  static bool ListAborted(const FetchItem& item, const engine::LogOffsets& before,
-                          FetchedPartition& answer);
   engine::LogOffsets OffsetsOf(const FetchItem& item) const;
   Offset UpperBound(const engine::LogOffsets& offsets) const;
   bool CheckEpochs(const FetchItem& item, const engine::EpochEnd& end,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "engine/api/log_gaps.h"
 #include "engine/api/partition_log.h"
 #include "server/metadata/metadata_image.h"
 
@@ -16,8 +17,7 @@ inline engine::Replication ReplicationOf(const PartitionImage& partition) {
 inline Result<bool> AssumeRole(engine::PartitionLog& log, const PartitionImage& image, bool leads) {
   if (leads) {
     // Followers refuse batches of a later epoch than their leader's.
-    const Offset end = log.offsets().log_end;
-    if (image.replicas.size() > 1 && end > Offset(0) && log.EpochAt(end - 1) > image.leader_epoch) {
+    if (image.replicas.size() > 1 && EpochBefore(log, log.offsets().log_end) > image.leader_epoch) {
       return Fail(Errc::kInvalidArgument,
                   "its log has a later leader epoch than the metadata, which may be from a backup");
     }

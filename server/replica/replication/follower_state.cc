@@ -6,6 +6,7 @@
 
 #include <glog/logging.h>
 
+#include "engine/api/log_gaps.h"
 #include "engine/api/replica_health.h"
 #include "server/replica/replication/fetched_batches.h"
 
@@ -22,10 +23,6 @@ constexpr int kDoublings = 7;
 constexpr std::chrono::milliseconds kSettlingTime{1};
 
 std::string Numeral(Offset offset) { return std::to_string(offset.value()); }
-
-LeaderEpoch EpochBefore(const engine::PartitionLog& log, Offset end) {
-  return end > Offset(0) ? log.EpochAt(end - 1) : kNoLeaderEpoch;
-}
 
 }  // namespace
 
@@ -86,7 +83,7 @@ LogWork FollowerState::Answered(const LeaderAnswer& answer, const engine::Partit
   }
   LogWork work;
   if (answer.bytes() > 0) {
-    work = Append(answer, log, now);
+    work = Append(answer, log, own, now);
   } else if (answer.high_watermark <= own.log_end && log.health().has_hole) {
     phase_ = Phase::kLookingForEnds;  // the response may also be empty because of a limit
     needs_response_ = true;
@@ -121,8 +118,7 @@ LogWork FollowerState::Refused(ErrorCode error, TimePoint now) {
 }
 
 LogWork FollowerState::Append(const LeaderAnswer& answer, const engine::PartitionLog& log,
-                              TimePoint now) {
-  const engine::LogOffsets own = log.offsets();
+                              const engine::LogOffsets& own, TimePoint now) {
   const LogTail tail{.log_end = own.log_end,
                      .last_epoch = EpochBefore(log, own.log_end),
                      .empty = own.log_start == own.log_end};

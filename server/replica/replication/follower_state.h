@@ -102,7 +102,8 @@ class FollowerState {
 
  private:
   LogWork Refused(protocol::ErrorCode error, TimePoint now);
-  LogWork Append(const LeaderAnswer& answer, const engine::PartitionLog& log, TimePoint now);
+  LogWork Append(const LeaderAnswer& answer, const engine::PartitionLog& log,
+                 const engine::LogOffsets& own, TimePoint now);
   LogWork TruncateToDivergingEpoch(const engine::EpochEnd& leader, const engine::PartitionLog& log,
                                    TimePoint now);
   LogWork Cut(Offset to, const engine::LogOffsets& own);

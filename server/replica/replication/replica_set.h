@@ -116,6 +116,10 @@ inline bool LacksReplicas(const std::shared_ptr<ReplicaSet>& replicas) {
   return replicas != nullptr && !replicas->has_enough();
 }
 
+inline bool HasLeadershipEnded(const std::shared_ptr<ReplicaSet>& replicas) {
+  return replicas != nullptr && replicas->is_closed();
+}
+
 // The replica that a request comes from, with what the metadata say of its broker.
 ReplicaSet::Fetcher FetcherIn(const MetadataImage& image, BrokerId id, std::int64_t broker_epoch);
 
