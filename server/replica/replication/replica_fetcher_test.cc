@@ -413,6 +413,7 @@ TEST_P(ReplicaFetcherTest, TheReportTellsHowFarThePartitionsAre) {
   EXPECT_TRUE(report[0].connected);
   EXPECT_EQ(report[0].partitions, 2U);
   EXPECT_EQ(report[0].ships, GetParam() == Serves::kFetchWriteBatches);
+  log(1).FinishWork();  // a held write keeps its log alive
 }
 
 INSTANTIATE_TEST_SUITE_P(Either, ReplicaFetcherTest,
