@@ -113,6 +113,7 @@ gneiss_test(engine_test SLOW
     state/leader_epochs_test.cc state/partition_state_test.cc state/pending_transactions_test.cc
     state/producer_state_test.cc state/transaction_index_test.cc
     store/committer_test.cc store/disk_guard_test.cc store/family_maker_test.cc
+    stores/membership_test.cc
     stores/found_data_test.cc stores/store_set_test.cc log/partition_roles_test.cc
   DEPS gneiss_engine_testing
   ENVIRONMENT ${eviction})

@@ -25,7 +25,8 @@ Result<std::optional<Membership>> ReadMembership(const std::filesystem::path& lo
   const auto cluster = next("cluster.id="), node = next("node.id=");
   // Up to 0.4.0 the file has no checksum.
   const auto end = static_cast<std::size_t>(lines.tellg());
-  if (!id || !cluster || !node ||
+  // With a damaged line feed before it, the checksum would pass for a part of the node id.
+  if (!id || !cluster || !node || node->find_first_not_of("0123456789") != std::string::npos ||
       (end < text->size() && text->substr(end) != ChecksumLine(text->substr(0, end)))) {
     return Fail(Errc::kCorrupt,
                 path.string() + " is damaged: remove it if the directory belongs to this broker");
