@@ -22,6 +22,7 @@
 #include "engine/set_aside/entry_directory.h"
 #include "engine/snapshot/engine_snapshot.h"
 #include "engine/stores/descriptors.h"
+#include "protocol/base/process_limits.h"
 #include "protocol/base/process_memory.h"
 
 namespace gneiss::engine {
@@ -70,9 +71,7 @@ std::vector<HeldPartition> HeldAmong(const std::vector<std::shared_ptr<RocksPart
 }
 
 // More than there are cores, for a start with an empty page cache.
-std::size_t OpenersMax() {
-  return std::size_t{4} * std::max(2U, std::thread::hardware_concurrency());
-}
+std::size_t OpenersMax() { return 4 * std::max<std::size_t>(2, UsableCores()); }
 
 // How many threads each closer may use to wait for fsyncs. Their stacks count against RLIMIT_DATA.
 std::size_t SyncThreadsPerCloser() {
@@ -118,8 +117,9 @@ Result<std::unique_ptr<RocksEngine>> RocksEngine::Open(
   std::unique_ptr<RocksEngine> engine(new RocksEngine(std::move(options)));
   for (const auto priority : {rocksdb::Env::Priority::LOW, rocksdb::Env::Priority::HIGH}) {
     // Never fewer: a program that embeds the engine shares these pools.
-    rocksdb::Env::Default()->IncBackgroundThreadsIfNeeded(engine->options_.background_threads,
-                                                          priority);
+    rocksdb::Env::Default()->IncBackgroundThreadsIfNeeded(
+        std::max(engine->options_.background_threads, static_cast<int>(UsableCores() / 8)),
+        priority);
   }
   GNEISS_ASSIGN_OR_RETURN(auto directories, engine->ClaimDirectories());
   std::size_t stores = 0;

@@ -26,6 +26,7 @@
 #include <vector>
 
 #include "protocol/base/backoff.h"
+#include "protocol/base/process_limits.h"
 #include "protocol/base/process_memory.h"
 #include "protocol/base/utf8.h"
 #include "server/base/text.h"
@@ -71,7 +72,8 @@ constexpr int kMallocKeptBytes = 16 << 20;
 int MallocArenas() {
   rlimit data{};
   const bool is_limited = ::getrlimit(RLIMIT_DATA, &data) == 0 && data.rlim_cur != RLIM_INFINITY;
-  return is_limited && data.rlim_cur <= AvailableMemory() ? 1 : kMallocArenas;
+  if (is_limited && data.rlim_cur <= AvailableMemory()) return 1;
+  return std::max(kMallocArenas, static_cast<int>(UsableCores() / 4));
 }
 constexpr int kSignalled = 128;  // added to the signal, as shells have it
 

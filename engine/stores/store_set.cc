@@ -16,6 +16,7 @@
 #include "engine/repair/cut_manifest.h"
 #include "engine/repair/repair.h"
 #include "engine/stores/descriptors.h"
+#include "protocol/base/process_limits.h"
 #include "protocol/base/process_memory.h"
 
 // What happens at a start:
@@ -56,7 +57,11 @@ constexpr std::size_t kOpenersMin = 4;
 // The directory of a placement that is none of ours.
 constexpr std::size_t kNoDirectory = std::numeric_limits<std::size_t>::max();
 
-std::size_t Cores() { return std::max(1u, std::thread::hardware_concurrency()); }
+// Each has a committer thread. Beyond eight, more stores mostly make smaller group commits.
+std::size_t StoresForCores() {
+  const std::size_t cores = UsableCores();
+  return std::clamp<std::size_t>(cores / 2, 1, std::max<std::size_t>(8, cores / 4));
+}
 
 // All partitions of a store need its MANIFEST, WAL and state column family. If one is damaged, the
 // store is salvaged at once, which reads all of it. LogRecovery then decides for each partition.
@@ -151,7 +156,7 @@ std::unique_ptr<StoreSet::StoreSlot> StoreSet::NewSlot(std::size_t directory, in
 
 void StoreSet::OpenSlots(const std::vector<std::unique_ptr<StoreSlot>>& slots,
                          const StoreBudget& budget) {
-  RunInParallel(slots.size(), std::max(kOpenersMin, Cores()), [&](std::size_t i) {
+  RunInParallel(slots.size(), std::max(kOpenersMin, UsableCores()), [&](std::size_t i) {
     StoreSlot& slot = *slots[i];
     const bool was_tried = slot.store != nullptr || !slot.cause.empty();
     if (was_tried && !slot.lacks_room) return;
@@ -404,7 +409,7 @@ std::vector<std::unique_ptr<StoreSet::StoreSlot>> StoreSet::PlanStores(
   }
   std::vector<std::unique_ptr<StoreSlot>> planned;
   const std::size_t wanted =
-      std::max({Cores() / 2, std::size_t{1},
+      std::max({StoresForCores(),
                 (partitions + options_.partitions_per_store - 1) / options_.partitions_per_store});
   while (!in_directory.empty()) {
     const auto fewest =

@@ -13,6 +13,8 @@
 #include <string>
 #include <utility>
 
+#include "protocol/base/process_limits.h"
+
 namespace gneiss {
 namespace {
 
@@ -30,29 +32,11 @@ std::size_t LimitIn(const fs::path& file) {
   return in >> limit ? limit : SIZE_MAX;
 }
 
-// A group is bound by those above it as well. Inside a container the files at the top are its own.
-std::size_t LimitOfGroups(const fs::path& top, const fs::path& group, const char* name) {
-  std::size_t limit = LimitIn(top / name);
-  for (fs::path at = group.relative_path(); !at.empty(); at = at.parent_path()) {
-    limit = std::min(limit, LimitIn(top / at / name));
-  }
-  return limit;
-}
-
 std::size_t LimitOfContainer(const fs::path& root) {
   std::size_t limit = SIZE_MAX;
-  std::ifstream groups(root / "proc/self/cgroup");
-  for (std::string line; std::getline(groups, line);) {  // 4:memory:/system/broker or 0::/broker
-    const std::size_t controllers = line.find(':'), path = line.find(':', controllers + 1);
-    if (path == std::string::npos) continue;
-    const std::string group = line.substr(path + 1);
-    if (line.compare(controllers, path - controllers, ":memory") == 0) {
-      limit = std::min(
-          limit, LimitOfGroups(root / "sys/fs/cgroup/memory", group, "memory.limit_in_bytes"));
-    } else if (path == controllers + 1) {
-      limit = std::min(limit, LimitOfGroups(root / "sys/fs/cgroup", group, "memory.max"));
-    }
-  }
+  for (const fs::path& group : CgroupsOf("memory", root))
+    limit =
+        std::min({limit, LimitIn(group / "memory.max"), LimitIn(group / "memory.limit_in_bytes")});
   return limit;
 }
 

@@ -122,8 +122,8 @@ inline constexpr std::chrono::seconds kCertificateCheckInterval{1};
 
 // --- threads, start and stop ---
 
-inline constexpr int kEventLoopsMax = 4;   // default; more loops than cores only add switches
-inline constexpr int kStorageThreads = 2;  // cold reads and checks of large batches
+inline constexpr std::size_t kEventLoopsMax = 128;
+inline constexpr int kStorageThreads = 2;                // cold reads and checks of large batches
 inline constexpr std::chrono::seconds kStopTimeout{20};  // then the stop is reported as unclean
 
 // What a clean stop plans for closing the engine. Docker kills a container 10 s after SIGTERM.

@@ -23,3 +23,4 @@ gneiss_test(memory_plan_test
 gneiss_test(cluster_stop_test
   SOURCES cluster_stop_test.cc
   DEPS gneiss_server_testing)
+gneiss_test(core_count_test SOURCES core_count_test.cc DEPS gneiss_server_testing)

@@ -56,9 +56,9 @@
 namespace gneiss::server {
 namespace {
 
-std::vector<std::unique_ptr<LoopWithConnections>> MakeLoops(int wanted) {
+std::vector<std::unique_ptr<LoopWithConnections>> MakeLoops(std::size_t count) {
   std::vector<std::unique_ptr<LoopWithConnections>> loops;
-  for (std::size_t i = 0; i < EventLoops(wanted); ++i) {
+  for (std::size_t i = 0; i < count; ++i) {
     loops.push_back(
         std::make_unique<LoopWithConnections>("loop-" + std::to_string(i), ServedApis()));
   }
@@ -140,7 +140,7 @@ BrokerImpl::BrokerImpl(BrokerOptions options, engine::FoundData found_data)
           .handshakes = &handshakes_,
           .serves_peers_only = &serves_peers_only_,
           .pause_detector = &pause_detector_},
-      loops_(MakeLoops(options.event_loops)),
+      loops_(MakeLoops(EventLoops(config_, options.event_loops))),
       work_loops_(tasks_, ServedApis()),
       listeners_({.loops = Pointers(loops_),
                   .counts = connection_counts_,

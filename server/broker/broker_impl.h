@@ -66,7 +66,7 @@ enum class JoinMode : std::uint8_t { kNone, kIntoCluster, kOutOfCluster };
 
 struct BrokerOptions {
   BrokerConfig config;
-  int event_loops = 0;         // 0: as many as cores, up to limits.h
+  int event_loops = 0;         // 0: by num.network.threads, or by the cores
   std::string http_address{};  // host:port; empty: no HTTP over TCP
   // The command line says what to listen on: what was set while a broker ran is forgotten.
   bool listeners_are_final = false;

@@ -7,10 +7,10 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
-#include <thread>
 #include <utility>
 
 #include "engine/stores/descriptors.h"
+#include "protocol/base/process_limits.h"
 #include "server/config/coordinator_keys.h"
 #include "server/config/disk_keys.h"
 #include "server/config/properties.h"
@@ -67,9 +67,13 @@ ConnectionLimits LimitsOf(const BrokerConfig& config) {
   return limits;
 }
 
-std::size_t EventLoops(int wanted) {
-  const int cores = std::max(1, static_cast<int>(std::thread::hardware_concurrency()));
-  return static_cast<std::size_t>(wanted > 0 ? wanted : std::min(cores, limits::kEventLoopsMax));
+std::size_t EventLoops(const BrokerConfig& config, int wanted) {
+  if (wanted > 0) return static_cast<std::size_t>(wanted);
+  std::size_t loops = std::max(std::min<std::size_t>(UsableCores(), 4), UsableCores() / 2);
+  Properties(config.static_values).Read("num.network.threads", loops);
+  // Each takes five file descriptors.
+  const auto affordable = static_cast<std::size_t>(engine::DescriptorLimit()) / 128;
+  return std::min({loops, std::max<std::size_t>(affordable, 4), limits::kEventLoopsMax});
 }
 
 ConnectionQuotas QuotasOf(const BrokerConfig& config) {

@@ -18,7 +18,7 @@ namespace gneiss::server {
 MemoryPlan PlanOf(const BrokerConfig& config);
 std::size_t RequestMemory(const BrokerConfig& config, const MemoryPlan& plan);
 
-std::size_t EventLoops(int wanted);  // by --event_loops
+std::size_t EventLoops(const BrokerConfig& config, int wanted);  // `wanted`: --event_loops
 ConnectionLimits LimitsOf(const BrokerConfig& config);
 ConnectionQuotas QuotasOf(const BrokerConfig& config);
 // All but the security.

@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "protocol/base/nearest_name.h"
+#include "protocol/base/process_limits.h"
 #include "server/base/address_text.h"
 #include "server/base/text.h"
 #include "server/base/version.h"
@@ -42,7 +43,7 @@ DEFINE_string(
     "host:port of a Kafka cluster to cache, mirror or forward to, as upstream.bootstrap.servers");
 DEFINE_bool(faults, false, "with --proxy: inject faults by rules, to test applications");
 DEFINE_string(proxy, "", "host:port of a Kafka cluster to relay all requests to; stores nothing");
-DEFINE_int32(event_loops, 0, "network threads; 0: one for each core, up to 4");
+DEFINE_int32(event_loops, 0, "network threads; 0: by num.network.threads or the cores");
 DEFINE_string(address, "", "host:port of the broker to ask; default: its first listener");
 DEFINE_string(http_address, "",
               "host:port for the console, /metrics, /healthz, /readyz; empty: not served; port 0: "
@@ -506,6 +507,11 @@ Result<CommandLine> ParseCommandLine(int argc, char** argv, std::ostream& notes)
   if (WasGiven("proxy") && WasGiven("upstream"))
     return Fail(Errc::kInvalidArgument, "--proxy and --upstream are mutually exclusive");
   AddFlags(line.properties);
+  if (const char* const cores = std::getenv("GNEISS_CORES");
+      cores != nullptr && ParseCores(cores) == 0) {
+    return Fail(Errc::kInvalidArgument, "GNEISS_CORES=" + std::string(cores) + ": must be 1 to " +
+                                            std::to_string(kCoresMax));
+  }
   if (FLAGS_event_loops < 0 || FLAGS_event_loops > kEventLoopsMax) {
     return Fail(Errc::kInvalidArgument, "--event_loops=" + std::to_string(FLAGS_event_loops) +
                                             ": must be 0 to " + std::to_string(kEventLoopsMax));

@@ -24,9 +24,10 @@ bool IsReadByProxy(std::string_view name, const Properties& properties) {
                           "upstream.refresh.ms", "sasl.mechanism.", "sasl.oauthbearer.token.",
                           "sasl.oauthbearer.client.", "ssl.allow.", "socket.connection.setup."}))
     return false;
-  return HasAnyPrefix(name, {"upstream.", "listener", "advertised.listeners", "ssl.", "sasl.",
-                             "socket.", "max.connection", "connection", "config.providers",
-                             "java.security.", "gneiss.log.format", "gneiss.proxy.protocol."});
+  return HasAnyPrefix(name,
+                      {"upstream.", "listener", "advertised.listeners", "ssl.", "sasl.", "socket.",
+                       "max.connection", "connection", "config.providers", "java.security.",
+                       "gneiss.log.format", "gneiss.proxy.protocol.", "num.network.threads"});
 }
 
 // A controller validates the configs of topics and groups against the brokers' defaults and limits.

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/base/process_limits.h"
 #include "protocol/base/process_memory.h"
 #include "server/base/read_file.h"
 #include "server/base/text.h"
@@ -48,7 +49,7 @@ std::size_t ConnectorThreadsMax() {
 }
 
 bool AreHandshakesCpuBound() {
-  static const unsigned processors = std::max(1U, std::thread::hardware_concurrency());
+  static const auto processors = static_cast<unsigned>(UsableCores());
   return ComputingTlsHandshakes() >= processors;
 }
 

@@ -85,7 +85,7 @@ ProxyServer::ProxyServer(ProxyOptions options, ProxyConfig config)
     : settings_(std::move(options.config)),
       config_(std::move(config)),
       counts_(ProxyQuotasOf(settings_)),
-      handshakes_(std::max<std::size_t>(2, EventLoops(options.event_loops))),
+      handshakes_(std::max<std::size_t>(2, EventLoops(settings_, options.event_loops))),
       nodes_(NodeParts(!options.http_address.empty())),
       services_{.config = config_,
                 .nodes = nodes_,
@@ -96,7 +96,7 @@ ProxyServer::ProxyServer(ProxyOptions options, ProxyConfig config)
                 .accounts = AccountsOf(settings_),
                 .failed_login_delay = settings_.failed_login_delay},
       admin_(AdminParts(options.http_address)) {
-  while (loops_.size() < EventLoops(options.event_loops))
+  while (loops_.size() < EventLoops(settings_, options.event_loops))
     loops_.push_back(std::make_unique<RelayLoop>("loop-" + std::to_string(loops_.size())));
 }
 
