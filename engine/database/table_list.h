@@ -7,6 +7,7 @@
 #include <memory>
 #include <vector>
 
+#include "engine/files/table_mappings.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/mutex.h"
 
@@ -28,8 +29,10 @@ class TableList {
   // RocksDB knows which entries count then.
   std::shared_ptr<const Tables> Current(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family) const
       EXCLUDES(mutex_);
+  TableMappings::Hint& last_mapped() const { return last_mapped_; }
 
  private:
+  mutable TableMappings::Hint last_mapped_;
   mutable Mutex mutex_;
   mutable std::uint64_t super_version_ GUARDED_BY(mutex_) = 0;  // they count from 1
   mutable std::shared_ptr<const Tables> tables_ GUARDED_BY(mutex_);

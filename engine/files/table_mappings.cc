@@ -74,6 +74,24 @@ std::optional<TableMappings::Table> TableMappings::Get(rocksdb::FileSystem& file
   return table;
 }
 
+std::optional<TableMappings::Table> TableMappings::Get(rocksdb::FileSystem& files,
+                                                       const std::string& directory,
+                                                       std::uint64_t number, Hint& hint) {
+  const std::uint64_t evictions = evictions_;
+  if (const MutexLock lock(hint.mutex_); hint.number_ == number && hint.evictions_ == evictions) {
+    Table known{.mapping = hint.mapping_.lock(), .index = hint.index_};
+    if (known.mapping != nullptr && !known.mapping->lost()) return known;
+  }
+  std::optional<Table> table = Get(files, directory, number);
+  if (!table) return table;
+  const MutexLock lock(hint.mutex_);
+  hint.number_ = number;
+  hint.evictions_ = evictions;
+  hint.mapping_ = table->mapping;
+  hint.index_ = table->index;
+  return table;
+}
+
 std::optional<TableMappings::Table> TableMappings::Find(const Key& key) {
   const MutexLock lock(mutex_);
   const auto found = by_key_.find(key);
@@ -110,6 +128,7 @@ void TableMappings::ForgetRange(const Key& first, const Key& last) {
 }
 
 void TableMappings::Evict(Entries::iterator entry, Entries& evicted) {
+  ++evictions_;
   bytes_ -= SmallBytesOf(entry->second);
   by_key_.erase(entry->first);
   evicted.splice(evicted.end(), entries_, entry);

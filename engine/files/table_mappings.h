@@ -3,6 +3,7 @@
 
 #include <rocksdb/file_system.h>
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <list>
@@ -31,6 +32,17 @@ class TableMappings {
     sst::BlockHandle index;
   };
 
+  // The table that a partition has read last, so that most reads do not take the shared mutex.
+  class Hint {
+    friend class TableMappings;
+
+    Mutex mutex_;
+    std::uint64_t number_ GUARDED_BY(mutex_) = 0;
+    std::uint64_t evictions_ GUARDED_BY(mutex_) = 0;
+    std::weak_ptr<const FileMapping> mapping_ GUARDED_BY(mutex_);
+    sst::BlockHandle index_ GUARDED_BY(mutex_);
+  };
+
   explicit TableMappings(Limits limits) : limits_(limits) {}
   // The limits on mappings and memory are those of the process, so all stores share one.
   static TableMappings& OfProcess();
@@ -38,6 +50,9 @@ class TableMappings {
   // Nothing if the file cannot be opened, its footer is damaged, or it has lost pages. May block.
   std::optional<Table> Get(rocksdb::FileSystem& files, const std::string& directory,
                            std::uint64_t number) EXCLUDES(mutex_);
+  // REQUIRES: `hint` is always used with the same `files`.
+  std::optional<Table> Get(rocksdb::FileSystem& files, const std::string& directory,
+                           std::uint64_t number, Hint& hint) EXCLUDES(mutex_);
   // To be called after a file was deleted: a mapping would keep its disk space.
   void Forget(const rocksdb::FileSystem& files, std::uint64_t number) EXCLUDES(mutex_);
   void ForgetAll(const rocksdb::FileSystem& files) EXCLUDES(mutex_);
@@ -54,6 +69,7 @@ class TableMappings {
   void Evict(Entries::iterator entry, Entries& evicted) REQUIRES(mutex_);
 
   const Limits limits_;
+  std::atomic<std::uint64_t> evictions_ = 0;  // each outdates all hints
   Mutex mutex_;
   Entries entries_ GUARDED_BY(mutex_);  // least recently used first
   std::map<Key, Entries::iterator> by_key_ GUARDED_BY(mutex_);

@@ -2,6 +2,7 @@
 #include "engine/log/joint_write.h"
 
 #include <algorithm>
+#include <atomic>
 #include <functional>
 #include <utility>
 
@@ -10,12 +11,15 @@
 namespace gneiss::engine {
 namespace {
 
-// Held while the batches of a joint write become visible, and while somebody takes the offsets of
-// several logs that are to be of one moment. Either takes microseconds.
+// Held while the batches of a joint write become visible, and while a reader that has met one
+// takes the offsets of its logs again. Either takes microseconds.
 Mutex& VisibilityMutex() {
   static Mutex mutex;
   return mutex;
 }
+
+// Rises while a joint write holds the mutexes of all its logs.
+std::atomic<std::uint64_t> joint_writes_ended = 0;
 
 Error NotTogether() {
   return {Errc::kWouldBlock, "another append of the atomic write was refused"};
@@ -155,6 +159,7 @@ void JointWrite::End(const Status& status) {
   {
     const MutexLock visibility(VisibilityMutex());
     LockAll();
+    ++joint_writes_ended;
     for (Part& part : parts_) {
       aftermaths.push_back(part.log->EndCommit(part.committed, status, part.done));
     }
@@ -184,6 +189,10 @@ void AppendTogether(std::vector<JointAppend> appends) {
 std::vector<LogOffsets> OffsetsAtOnce(std::span<const PartitionLog* const> logs) {
   std::vector<LogOffsets> offsets;
   offsets.reserve(logs.size());
+  const std::uint64_t ended = joint_writes_ended;
+  for (const PartitionLog* const log : logs) offsets.push_back(log->offsets());
+  if (ended == joint_writes_ended) return offsets;
+  offsets.clear();
   const MutexLock visibility(VisibilityMutex());
   for (const PartitionLog* const log : logs) offsets.push_back(log->offsets());
   return offsets;

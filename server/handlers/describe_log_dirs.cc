@@ -120,7 +120,8 @@ class LogDirsWalk {
     // The partitions of one topic may lie in several directories.
     std::map<std::size_t, std::vector<LogDirPartition>> by_directory;
     for (const std::int32_t index : partitions) {
-      const PartitionPtr partition = broker_.partitions().FindReplica(topic, PartitionId(index));
+      const PartitionPtr partition =
+          broker_.partitions().FindNext(cursor_, topic, PartitionId(index), /*must_lead=*/false);
       if (partition == nullptr) continue;
       const auto directory = static_cast<std::size_t>(partition->log->log_dir_index());
       LogDirPartition& described = by_directory[directory].emplace_back();
@@ -141,6 +142,7 @@ class LogDirsWalk {
 
   const Broker& broker_;
   const Moves moves_;
+  PartitionTable::Cursor cursor_;
   DescribeLogDirsResponse response_;
   std::map<std::string, std::vector<std::int32_t>> asked_;  // and not yet described
 };

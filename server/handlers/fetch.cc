@@ -126,15 +126,15 @@ struct Look {
 
 // A replica in the consumer's rack, if it has what he wants and this broker is elsewhere.
 BrokerId ReplicaNear(const Partition& partition, const FetchTarget& target, const Terms& terms,
-                     const Broker& broker) {
+                     const Broker& broker, const PartitionFinder& finder) {
   constexpr BrokerId kHere{-1};
   if (partition.replicas == nullptr || broker.config().rack == terms.rack) return kHere;
   // Only a fetch at its leader starts a cache.
   if (partition.config->link.mode == UpstreamMode::kCache) return kHere;
-  const MetadataImagePtr image = broker.metadata().image();
+  const MetadataImage& image = finder.image();
   for (const BrokerId id : partition.replicas->HoldersOf(target.fetch_offset)) {
-    const auto found = image->brokers().find(id);
-    if (found != image->brokers().end() && found->second.rack == terms.rack) return id;
+    const auto found = image.brokers().find(id);
+    if (found != image.brokers().end() && found->second.rack == terms.rack) return id;
   }
   return kHere;
 }
@@ -151,16 +151,16 @@ bool MayReadFollower(const Partition& replica, const PartitionImage& image, Brok
 
 // What a partition that another broker leads is answered with. As in Kafka a wrong leader epoch is
 // told first.
-PartitionLookup LookAtFollowed(const Broker& broker, const FetchTarget& target,
-                               const Terms& terms) {
-  const MetadataImagePtr image = broker.metadata().image();
+PartitionLookup LookAtFollowed(const Broker& broker, const PartitionFinder& finder,
+                               const FetchTarget& target, const Terms& terms) {
+  const MetadataImage& image = finder.image();
   const std::shared_ptr<const TopicImage> topic = target.topic->name.empty()
-                                                      ? image->FindTopic(target.topic->id)
-                                                      : image->FindTopic(target.topic->name);
+                                                      ? image.FindTopic(target.topic->id)
+                                                      : image.FindTopic(target.topic->name);
   const auto index = static_cast<std::size_t>(target.partition.value());
   if (topic == nullptr || index >= topic->partitions.size())
     return {nullptr, ErrorCode::kNotLeaderOrFollower};
-  PartitionPtr replica = broker.partitions().FindReplica(topic->name, target.partition);
+  PartitionPtr replica = finder.Replica(topic->name, target.partition);
   if (replica == nullptr || replica->topic_id != topic->id)
     return {nullptr, ErrorCode::kNotLeaderOrFollower};
   if (MayReadFollower(*replica, topic->partitions[index], broker.config().node_id, terms))
@@ -183,7 +183,7 @@ Look LookUp(const Broker& broker, const Access& access, const FetchScope& scope,
                                 ? look.finder.Find(target.topic->id, target.partition)
                                 : look.finder.Find(target.topic->name, target.partition);
     if (found.error == ErrorCode::kNotLeaderOrFollower) {
-      found = LookAtFollowed(broker, target, terms);
+      found = LookAtFollowed(broker, look.finder, target, terms);
       look.has_followers = true;
     }
     if (found.partition != nullptr && terms.refusal != ErrorCode::kNone)
@@ -193,7 +193,7 @@ Look LookUp(const Broker& broker, const Access& access, const FetchScope& scope,
     item.may_be_stale =
         may_be_stale && item.partition != nullptr && item.partition->is_replicated();
     if (terms.rack.empty() || item.partition == nullptr) continue;
-    item.preferred_replica = ReplicaNear(*item.partition, target, terms, broker);
+    item.preferred_replica = ReplicaNear(*item.partition, target, terms, broker, look.finder);
   }
   return look;
 }
@@ -220,11 +220,11 @@ bool WatchAll(const Look& look, FetchBound bound, FetchWaiter& waiter) {
 
 // Whether partitions that other brokers may come to lead are as they were when they were looked up.
 // A log calls those who wait when that happens, but not who has begun to wait only afterwards.
-bool IsOfNow(const PartitionTable& partitions, const Look& look) {
+bool IsOfNow(const Look& look) {
   return std::ranges::all_of(look.items, [&](const FetchItem& item) {
     if (item.partition == nullptr || item.partition->replicas == nullptr) return true;
     const TopicPartition& tp = item.partition->tp;
-    return partitions.Find(tp.topic, tp.partition) == item.partition;
+    return look.finder.Led(tp.topic, tp.partition) == item.partition;
   });
 }
 
@@ -276,7 +276,7 @@ asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access,
     FetchWaiter waiter(ctx, ctx.broker().clock());
     for (FetchedPartition& answer : look.answers) answer.view = {};  // parked, nothing is pinned
     if (!WatchAll(look, terms.limits.bound, waiter)) co_return look;
-    if (!IsOfNow(ctx.broker().partitions(), look)) continue;
+    if (!IsOfNow(look)) continue;
     const TimePoint until = copies ? std::min(deadline, copies->NextPoll()) : deadline;
     const FetchWaiter::Wake wake =
         co_await waiter.Wait(terms.bytes_min - pass.readable_bytes(), until);

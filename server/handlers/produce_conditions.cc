@@ -68,9 +68,9 @@ struct KeyedRecordRules {
 };
 
 // Misuse is answered, and is no error here. kWouldBlock: try again.
-Status PrepareKeysOf(const RequestContext& ctx, ProduceBatch& batch) {
+Status PrepareKeysOf(const RequestContext& ctx, const MetadataImage& image, ProduceBatch& batch) {
   const Partition& partition = *batch.partition;
-  const auto topic = ctx.broker().metadata().image()->FindTopic(partition.topic_id);
+  const auto topic = image.FindTopic(partition.topic_id);
   if (topic == nullptr || topic->partitions.empty()) return Fail(Errc::kNotLeader, "no such topic");
   GNEISS_ASSIGN_OR_RETURN(const auto view, records::RecordBatchView::Parse(batch.records.view()));
   GNEISS_ASSIGN_OR_RETURN(
@@ -103,13 +103,14 @@ bool NeedsKeys(const ProduceBatch& batch) {
 
 // Returns a batch that has to wait, and then keeps no keys: their pins would keep tails full.
 const ProduceBatch* PrepareAllKeys(const RequestContext& ctx, std::vector<ProduceBatch>& batches) {
+  const MetadataImagePtr image = ctx.broker().metadata().image();
   std::int64_t count = 0;
   for (ProduceBatch& batch : batches) {
     if (!NeedsKeys(batch)) continue;
     count += (*batch.validated)->header.record_count;
     const Status prepared = count > kConditionalRecordsPerRequestMax
                                 ? Fail(Errc::kMessageTooLarge, "too many records")
-                                : PrepareKeysOf(ctx, batch);
+                                : PrepareKeysOf(ctx, *image, batch);
     if (prepared) continue;
     if (prepared.error().code == Errc::kWouldBlock) {
       for (ProduceBatch& other : batches) other.keys.reset();

@@ -81,13 +81,22 @@ ShareFetchItems LookUpShareItems(RequestContext& ctx, const ShareRequest& share,
   const std::uint32_t fraction = static_cast<std::uint32_t>(epoch) * kGoldenRatio;
   const std::size_t first = (fraction * ids.size()) >> 32U;
   ShareFetchItems items(ids.size());
+  std::vector<PartitionPtr> partitions;
+  partitions.reserve(ids.size());
   for (std::size_t i = 0; i < ids.size(); ++i) {
     ShareFetchItem& item = items[i];
     item.id = ids[(first + i) % ids.size()];
     const PartitionLookup found = share.Find(item.id);
     item.result.error = found.error;
-    if (found.partition == nullptr) continue;
-    item.leader = ctx.broker().share_partitions().FindOrLoad(share.key().group, found.partition);
+    partitions.push_back(found.partition);
+  }
+  SharePartitionManager& manager = ctx.broker().share_partitions();
+  std::vector<SharePartitionLeaderPtr> current = manager.FindCurrent(share.key().group, partitions);
+  for (std::size_t i = 0; i < ids.size(); ++i) {
+    if (partitions[i] == nullptr) continue;
+    ShareFetchItem& item = items[i];
+    item.leader = current[i] != nullptr ? std::move(current[i])
+                                        : manager.FindOrLoad(share.key().group, partitions[i]);
     if (item.leader == nullptr) item.result.error = ErrorCode::kNotLeaderOrFollower;
   }
   return items;

@@ -112,6 +112,20 @@ SharePartitionLeaderPtr SharePartitionManager::FindOrLoad(const std::string& gro
   return leader;
 }
 
+std::vector<SharePartitionLeaderPtr> SharePartitionManager::FindCurrent(
+    const std::string& group, const std::vector<PartitionPtr>& partitions) {
+  std::vector<SharePartitionLeaderPtr> current(partitions.size());
+  const MutexLock lock(mutex_);
+  if (is_stopped_ || !groups_.contains(group)) return current;
+  const auto& leaders = GroupWithCurrentConfig(group).leaders;
+  for (std::size_t i = 0; i < partitions.size(); ++i) {
+    if (partitions[i] == nullptr) continue;
+    const auto found = leaders.find({partitions[i]->topic_id, partitions[i]->tp.partition});
+    if (found != leaders.end() && found->second->Serves(*partitions[i])) current[i] = found->second;
+  }
+  return current;
+}
+
 SharePartitionConfig SharePartitionManager::ConfigOf(const std::string& group) {
   const MutexLock lock(mutex_);
   return GroupWithCurrentConfig(group).config;

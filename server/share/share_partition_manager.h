@@ -46,6 +46,11 @@ class SharePartitionManager {
   SharePartitionLeaderPtr FindOrLoad(const std::string& group, const PartitionPtr& partition)
       EXCLUDES(mutex_);
 
+  // For each of `partitions` its leader, if that is loaded and current; else null, also for null.
+  std::vector<SharePartitionLeaderPtr> FindCurrent(const std::string& group,
+                                                   const std::vector<PartitionPtr>& partitions)
+      EXCLUDES(mutex_);
+
   SharePartitionConfig ConfigOf(const std::string& group) EXCLUDES(mutex_);
   std::vector<SharePartitionStats> Stats() const EXCLUDES(mutex_);
 

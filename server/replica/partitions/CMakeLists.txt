@@ -1,6 +1,7 @@
 # The partitions that this broker serves, by name and by topic id.
 target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/copied_transactions.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/partition_index.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/partition_lookup.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/partition_table.cc)
 target_sources(gneiss_server_cold PRIVATE
@@ -11,4 +12,5 @@ target_sources(gneiss_server_cold PRIVATE
 
 gneiss_test(partition_table_test
   SOURCES partition_lookup_test.cc partition_roles_test.cc partition_table_test.cc transaction_markers_test.cc
+    partition_index_test.cc
   DEPS gneiss_server_testing)

@@ -31,7 +31,7 @@ bool PartitionFinder::MayUse(std::string_view topic) const {
 
 PartitionLookup PartitionFinder::Find(std::string_view topic, PartitionId partition) const {
   if (!MayUse(topic)) return {nullptr, ErrorCode::kTopicAuthorizationFailed};
-  if (PartitionPtr found = table_->Find(topic, partition)) return {std::move(found)};
+  if (PartitionPtr found = Led(topic, partition)) return {std::move(found)};
   const std::shared_ptr<const TopicImage> image = image_->FindTopic(topic);
   return FindIn(image.get(), partition);
 }
@@ -40,7 +40,7 @@ PartitionLookup PartitionFinder::Find(const Uuid& topic_id, PartitionId partitio
   const std::shared_ptr<const TopicImage> image = image_->FindTopic(topic_id);
   if (image == nullptr) return {nullptr, ErrorCode::kUnknownTopicId};
   if (!MayUse(image->name)) return {nullptr, ErrorCode::kTopicAuthorizationFailed};
-  if (PartitionPtr found = table_->Find(image->name, partition)) {
+  if (PartitionPtr found = Led(image->name, partition)) {
     // The topic was deleted and made anew between the image and the table.
     if (found->topic_id != topic_id) return {nullptr, ErrorCode::kInconsistentTopicId};
     return {std::move(found)};
@@ -51,7 +51,7 @@ PartitionLookup PartitionFinder::Find(const Uuid& topic_id, PartitionId partitio
 PartitionLookup PartitionFinder::FindReplica(std::string_view topic, PartitionId partition) const {
   PartitionLookup found = Find(topic, partition);
   if (found.error != ErrorCode::kNotLeaderOrFollower) return found;
-  if (PartitionPtr replica = table_->FindReplica(topic, partition)) return {std::move(replica)};
+  if (PartitionPtr replica = Replica(topic, partition)) return {std::move(replica)};
   return found;
 }
 
@@ -59,8 +59,7 @@ PartitionLookup PartitionFinder::FindInEpoch(std::string_view topic, PartitionId
                                              LeaderEpoch asked) const {
   PartitionLookup found = Find(topic, partition);
   const bool is_led_elsewhere = found.error == ErrorCode::kNotLeaderOrFollower;
-  const PartitionPtr replica =
-      is_led_elsewhere ? table_->FindReplica(topic, partition) : found.partition;
+  const PartitionPtr replica = is_led_elsewhere ? Replica(topic, partition) : found.partition;
   if (replica == nullptr) return found;
   const ErrorCode wrong = CheckLeaderEpoch(*replica, asked);
   return wrong == ErrorCode::kNone ? found : PartitionLookup{nullptr, wrong};

@@ -50,6 +50,15 @@ class PartitionFinder {
   PartitionLookup FindInEpoch(std::string_view topic, PartitionId partition,
                               LeaderEpoch asked) const;
 
+  // PartitionTable::Find and FindReplica, without a check of permissions.
+  PartitionPtr Led(std::string_view topic, PartitionId partition) const {
+    return table_->FindNext(cursor_, topic, partition, /*must_lead=*/true);
+  }
+  PartitionPtr Replica(std::string_view topic, PartitionId partition) const {
+    return table_->FindNext(cursor_, topic, partition, /*must_lead=*/false);
+  }
+  const MetadataImage& image() const { return *image_; }
+
   // Where the clients of a partition belong; {-1, -1} when it is unknown. For CurrentLeader.
   struct Leader {
     BrokerId id{-1};
@@ -63,6 +72,7 @@ class PartitionFinder {
   PartitionLookup FindIn(const TopicImage* topic, PartitionId partition) const;
 
   const PartitionTable* table_;
+  mutable PartitionTable::Cursor cursor_;
   MetadataImagePtr image_;
   BrokerId self_;
   const Access* access_ = nullptr;  // null: every topic may be used

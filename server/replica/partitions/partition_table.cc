@@ -8,7 +8,6 @@
 #include <map>
 #include <set>
 #include <string>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -25,6 +24,7 @@
 #include "server/replica/partitions/cache_limit.h"
 #include "server/replica/partitions/copied_transactions.h"
 #include "server/replica/partitions/log_role.h"
+#include "server/replica/partitions/partition_index.h"
 #include "server/replica/partitions/replica_roles.h"
 #include "server/replica/partitions/tier_gate.h"
 
@@ -33,14 +33,6 @@ namespace {
 
 // Index = partition id. Null: it is not here, or its log did not open.
 using Partitions = std::vector<PartitionPtr>;
-
-// Lets a map with string keys be searched by string_view.
-struct TextHash {
-  using is_transparent = void;
-  std::size_t operator()(std::string_view text) const {
-    return std::hash<std::string_view>()(text);
-  }
-};
 
 engine::LogConfig LogConfigOf(const std::string& name, const TopicConfig& topic,
                               const PartitionImage& partition) {
@@ -104,23 +96,24 @@ class OwnPartitions {
   OwnPartitions(engine::Engine& engine, const BrokerConfig& config, ReplicaRoles* roles)
       : engine_(engine), config_(config), roles_(roles) {}
 
-  PartitionPtr Find(std::string_view topic, PartitionId partition) const {
-    const MutexLock lock(mutex_);
-    const PartitionPtr* const entry = FindEntry(topic, partition);
+  PartitionPtr Find(PartitionTable::Cursor& cursor, std::string_view topic,
+                    PartitionId partition) const {
+    const PartitionPtr* const entry = topics_.Find(cursor, topic, partition);
     return entry != nullptr ? *entry : nullptr;
   }
 
   bool HasNoLog(std::string_view topic, PartitionId partition) const {
+    PartitionTable::Cursor cursor;
     const MutexLock lock(mutex_);
-    const PartitionPtr* const entry = FindEntry(topic, partition);
+    const PartitionPtr* const entry = topics_.Find(cursor, topic, partition);
     return entry != nullptr && *entry == nullptr &&
            !deferred_.contains({std::string(topic), partition});
   }
 
   ServedTopics Topics(std::size_t shown_max) const {
     ServedTopics served;
-    const MutexLock lock(mutex_);
-    for (const auto& [name, partitions] : topics_) {
+    for (const auto& topic : topics_.Topics()) {
+      const auto& [name, partitions] = *topic;
       const auto lead =
           std::ranges::find_if(partitions, [](const auto& p) { return p != nullptr; });
       if (lead != partitions.end()) served.shown.push_back({name, (*lead)->traffic});
@@ -292,10 +285,7 @@ class OwnPartitions {
       const bool leads = fresh[i] != nullptr && fresh[i]->leads;
       if (draft.Led(i) && !leads) deposed.push_back(draft.old[i]->log);
     }
-    {
-      const MutexLock lock(mutex_);
-      topics_[draft.topic->name] = std::move(fresh);
-    }
+    topics_.Put(draft.topic->name, std::move(fresh));
     for (const auto& log : deposed) log->WakeAll();
   }
 
@@ -480,10 +470,7 @@ class OwnPartitions {
   }
 
   void Drop(const TopicImage& topic) {
-    {
-      const MutexLock lock(mutex_);
-      topics_.erase(topic.name);
-    }
+    topics_.Erase(topic.name);
     for (std::size_t i = 0; i < topic.partitions.size(); ++i) Drop(topic, i);
   }
 
@@ -495,20 +482,10 @@ class OwnPartitions {
     engine_.DropPartition(tp, topic.id);
   }
 
-  // Null: the table has not come to it.
-  const PartitionPtr* FindEntry(std::string_view topic, PartitionId partition) const
-      REQUIRES(mutex_) {
-    const auto found = topics_.find(topic);
-    if (found == topics_.end()) return nullptr;
-    const Partitions& partitions = found->second;
-    const auto index = static_cast<std::size_t>(partition.value());  // negative: very large
-    return index < partitions.size() ? &partitions[index] : nullptr;
-  }
-
   Partitions Snapshot(const std::string& topic) const {
-    const MutexLock lock(mutex_);
-    const auto found = topics_.find(topic);
-    return found == topics_.end() ? Partitions() : found->second;
+    PartitionTable::Cursor cursor;
+    const auto* const found = topics_.FindTopic(cursor, topic);
+    return found == nullptr ? Partitions() : found->partitions;
   }
 
   // Eviction frees only whole files, so those of a cache are small against its limit.
@@ -524,8 +501,8 @@ class OwnPartitions {
   engine::Engine& engine_;
   const BrokerConfig& config_;
   ReplicaRoles* const roles_;  // null: no partition has other replicas
+  PartitionIndex topics_;
   mutable Mutex mutex_;
-  std::unordered_map<std::string, Partitions, TextHash, std::equal_to<>> topics_ GUARDED_BY(mutex_);
   std::set<TopicPartition> deferred_ GUARDED_BY(mutex_);  // see PartitionTable::OpenDeferred
   std::set<std::pair<Uuid, std::size_t>> outdated_;  // by topic id and index; see DiscardOutdated
   std::uint64_t deferrals_ended_ = 0;
@@ -541,11 +518,18 @@ class MetadataPartitionTable final : public PartitionTable {
       : partitions_(std::move(partitions)), metadata_(metadata) {}
 
   PartitionPtr Find(std::string_view topic, PartitionId partition) const override {
-    PartitionPtr found = partitions_->Find(topic, partition);
-    return found != nullptr && found->leads ? found : nullptr;
+    Cursor cursor;
+    return FindNext(cursor, topic, partition, /*must_lead=*/true);
   }
   PartitionPtr FindReplica(std::string_view topic, PartitionId partition) const override {
-    return partitions_->Find(topic, partition);
+    Cursor cursor;
+    return FindNext(cursor, topic, partition, /*must_lead=*/false);
+  }
+  PartitionPtr FindNext(Cursor& cursor, std::string_view topic, PartitionId partition,
+                        bool must_lead) const override {
+    PartitionPtr found = partitions_->Find(cursor, topic, partition);
+    if (found != nullptr && must_lead && !found->leads) return nullptr;
+    return found;
   }
   bool IsOffline(std::string_view topic, PartitionId partition) const override {
     return partitions_->HasNoLog(topic, partition);

@@ -73,6 +73,20 @@ class PartitionTable {
   // One that it leads or follows, or null.
   virtual PartitionPtr FindReplica(std::string_view topic, PartitionId partition) const = 0;
 
+  // What a series of lookups remembers, so that only the first takes the table's mutex.
+  struct Cursor {
+    struct Topic;
+    struct Snapshot;
+    std::uint64_t version = 0;
+    std::weak_ptr<const Snapshot> snapshot;  // a parked fetch must not keep deleted logs alive
+    std::shared_ptr<const Topic> topic;
+  };
+  // As Find or FindReplica, and as current as they are.
+  virtual PartitionPtr FindNext(Cursor& /*cursor*/, std::string_view topic, PartitionId partition,
+                                bool must_lead) const {
+    return must_lead ? Find(topic, partition) : FindReplica(topic, partition);
+  }
+
   // Of a partition that this broker leads: true when its log did not open, false as long as the
   // table has not come to it (the metadata are known to all a moment earlier).
   virtual bool IsOffline(std::string_view topic, PartitionId partition) const = 0;
