@@ -40,31 +40,33 @@ std::optional<TimestampMs> HorizonOf(const BatchHeader& header) {
   return header.base_timestamp;
 }
 
-// The batch with these of its records, and with its last offset.
-Result<std::string> Rebuild(const BatchHeader& header, std::optional<TimestampMs> delete_horizon,
-                            const std::vector<RecordView>& kept) {
-  BatchBuilder builder(OptionsOf(header, delete_horizon));
+// The batch with those of its records that `kept` marks, and with its last offset.
+Result<std::string> Rebuild(RecordIterator& records, std::optional<TimestampMs> delete_horizon,
+                            const std::vector<bool>& kept) {
+  BatchBuilder builder(OptionsOf(records.header(), delete_horizon));
   std::vector<records::HeaderView> headers;
-  for (const RecordView& record : kept) {
-    headers.assign(record.headers.begin(), record.headers.end());
-    builder.AddAt(record.offset, {.timestamp = record.timestamp,
-                                  .key = record.key,
-                                  .value = record.value,
-                                  .headers = headers});
+  records.Rewind();
+  for (const bool is_kept : kept) {
+    GNEISS_ASSIGN_OR_RETURN(const auto record, records.Next());
+    if (!is_kept) continue;
+    headers.assign(record->headers.begin(), record->headers.end());
+    builder.AddAt(record->offset, {.timestamp = record->timestamp,
+                                   .key = record->key,
+                                   .value = record->value,
+                                   .headers = headers});
   }
-  builder.SetLastOffset(header.last_offset());
+  builder.SetLastOffset(records.header().last_offset());
   return builder.Build();
 }
 
-// The records for which `stays` says so. The views are of the batch or of `records`.
+// What `stays` says of each record. A list of views would take ten times the size of small records.
 template <class Stays>
-Result<std::vector<RecordView>> Keep(RecordIterator& records, Stays stays) {
-  std::vector<RecordView> kept;
-  kept.reserve(static_cast<std::size_t>(std::max(records.header().record_count, 0)));
+Result<std::vector<bool>> Keep(RecordIterator& records, Stays stays) {
+  std::vector<bool> kept;
   while (true) {
     GNEISS_ASSIGN_OR_RETURN(const auto record, records.Next());
     if (!record) return kept;
-    if (stays(*record)) kept.push_back(*record);
+    kept.push_back(stays(*record));
   }
 }
 
@@ -121,7 +123,7 @@ Result<Verdict> CleaningJudge::JudgeMarker(const RecordBatchView& batch,
   if (header.has_delete_horizon()) return Verdict::kKeep;
   GNEISS_ASSIGN_OR_RETURN(auto records, RecordIterator::Open(batch));
   GNEISS_ASSIGN_OR_RETURN(const auto kept, Keep(records, [](const RecordView&) { return true; }));
-  GNEISS_ASSIGN_OR_RETURN(*rewritten, Rebuild(header, NewHorizon(), kept));
+  GNEISS_ASSIGN_OR_RETURN(*rewritten, Rebuild(records, NewHorizon(), kept));
   return Verdict::kRewrite;
 }
 
@@ -129,21 +131,23 @@ Result<Verdict> CleaningJudge::JudgeRecords(const RecordBatchView& batch,
                                             std::string* rewritten) const {
   const BatchHeader& header = batch.header();
   const bool horizon_has_passed = HorizonHasPassed(header);
+  bool has_tombstone = false;
   const auto stays = [&](const RecordView& record) {
     if (record.offset >= rules_->end) return true;
     if (!record.key) return false;
     if (!record.value && horizon_has_passed) return false;
-    return record.offset >= rules_->keys.Find(*record.key).value_or(kNoOffset);
+    if (record.offset < rules_->keys.Find(*record.key).value_or(kNoOffset)) return false;
+    has_tombstone = has_tombstone || !record.value;
+    return true;
   };
   GNEISS_ASSIGN_OR_RETURN(auto records, RecordIterator::Open(batch));
   GNEISS_ASSIGN_OR_RETURN(const auto kept, Keep(records, stays));
-  if (kept.empty()) return WithoutRecords(header, rewritten);
-  const bool has_tombstone = std::ranges::any_of(
-      kept, [&](const RecordView& record) { return !record.value && record.offset < rules_->end; });
+  const auto count = std::count(kept.begin(), kept.end(), true);
+  if (count == 0) return WithoutRecords(header, rewritten);
   const bool needs_horizon = has_tombstone && !header.has_delete_horizon();
-  if (std::ssize(kept) == header.record_count && !needs_horizon) return Verdict::kKeep;
+  if (count == header.record_count && !needs_horizon) return Verdict::kKeep;
   const auto horizon = needs_horizon ? std::optional(NewHorizon()) : HorizonOf(header);
-  GNEISS_ASSIGN_OR_RETURN(*rewritten, Rebuild(header, horizon, kept));
+  GNEISS_ASSIGN_OR_RETURN(*rewritten, Rebuild(records, horizon, kept));
   return Verdict::kRewrite;
 }
 

@@ -112,6 +112,11 @@ class RecordIterator {
   // The next record, or nothing behind the last. kInvalidRecord if a record breaks the format, if
   // one is missing or if bytes are left over; the iterator is of no use then.
   Result<std::optional<RecordView>> Next();
+  void Rewind() {
+    position_ = 0;
+    index_ = 0;
+    previous_delta_ = -1;
+  }
 
   const BatchHeader& header() const { return header_; }
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "protocol/base/process_memory.h"
 #include "protocol/records/validate.h"
 #include "server/base/limits.h"
 #include "server/metadata/topic_config.h"
@@ -40,6 +41,10 @@ inline records::ValidationRules ValidationRulesOf(const TopicConfig& config) {
     rules.codec = config.codec;
     rules.level = CompressionLevelOf(config);
   }
+  // Validation streams, but the log cleaner holds a batch decompressed while it builds another.
+  const std::size_t memory = ProcessMemory::Own().limit();
+  rules.decompressed_bytes_max =
+      std::min(rules.decompressed_bytes_max, config.cleanup_compact ? memory / 8 : memory / 4 * 3);
   if (config.events.is_any_set) {
     rules.max_message_bytes = std::min(rules.max_message_bytes, limits::kEventBatchBytesMax);
     rules.decompressed_bytes_max = limits::kEventBatchBytesMax;
