@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/security/tls_context.h"
 
+#include <algorithm>
+#include <cstring>
+#include <limits>
+
 #include <glog/logging.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -26,6 +30,44 @@ void WarnIfCertificateExpired(const ssl_ctx_st* ssl) {
   }
 }
 
+std::time_t ExpiryOf(const X509* certificate) {
+  std::tm time{};
+  return ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &time) == 1 ? ::timegm(&time) : 0;
+}
+
+int PutExpiryIntoTicket(SSL* ssl, void* /*argument*/) {
+  if (SSL_session_reused(ssl) == 1) return 1;  // it has that of the first ticket
+  std::time_t expiry = std::numeric_limits<std::time_t>::max();
+  const STACK_OF(X509)* const chain = SSL_get0_verified_chain(ssl);
+  for (int i = 0; i < sk_X509_num(chain); ++i)
+    expiry = std::min(expiry, ExpiryOf(sk_X509_value(chain, i)));
+  return SSL_SESSION_set1_ticket_appdata(SSL_get_session(ssl), &expiry, sizeof expiry);
+}
+
+SSL_TICKET_RETURN CheckExpiryOfTicket(SSL* ssl, SSL_SESSION* session, const unsigned char* /*key*/,
+                                      std::size_t /*key_bytes*/, SSL_TICKET_STATUS status,
+                                      void* /*argument*/) {
+  if (status != SSL_TICKET_SUCCESS && status != SSL_TICKET_SUCCESS_RENEW)
+    return SSL_TICKET_RETURN_IGNORE_RENEW;
+  void* data = nullptr;
+  std::size_t bytes = 0;
+  std::time_t expiry = 0;
+  if (SSL_SESSION_get0_ticket_appdata(session, &data, &bytes) == 1 && bytes == sizeof expiry)
+    std::memcpy(&expiry, data, bytes);
+  if (std::time(nullptr) >= expiry) return SSL_TICKET_RETURN_IGNORE_RENEW;
+  return SSL_version(ssl) >= TLS1_3_VERSION ? SSL_TICKET_RETURN_USE_RENEW : SSL_TICKET_RETURN_USE;
+}
+
+// A resumed session skips the verification of the client's chain, so its ticket ends when one of
+// those certificates does. A changed trust store makes a new context, which has other ticket keys.
+void ResumeWhileCertificatesAreValid(ssl_ctx_st* ssl) {
+  constexpr unsigned char kContext = 1;  // OpenSSL resumes verified sessions only if there is one
+  SSL_CTX_set_session_id_context(ssl, &kContext, sizeof kContext);
+  SSL_CTX_set_session_cache_mode(ssl, SSL_SESS_CACHE_OFF);
+  SSL_CTX_set_num_tickets(ssl, 1);
+  SSL_CTX_set_session_ticket_cb(ssl, PutExpiryIntoTicket, CheckExpiryOfTicket, nullptr);
+}
+
 // For SASL_SSL it counts only when it is the listener's own: who asks for certificates of the
 // clients of one listener does not mean those that log in with passwords at another.
 Status ReadClientAuth(const ListenerSettings& settings, SecurityProtocol protocol,
@@ -41,10 +83,7 @@ Status ReadClientAuth(const ListenerSettings& settings, SecurityProtocol protoco
   }
   SSL_CTX_set_verify(ssl, SSL_VERIFY_PEER | (is_required ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
                      nullptr);
-  // Or a client could come back for hours after its certificate has expired.
-  SSL_CTX_set_session_cache_mode(ssl, SSL_SESS_CACHE_OFF);
-  SSL_CTX_set_options(ssl, SSL_OP_NO_TICKET);
-  SSL_CTX_set_num_tickets(ssl, 0);
+  ResumeWhileCertificatesAreValid(ssl);
   if (!settings.Find("ssl.truststore.location") && !settings.Find("ssl.truststore.certificates")) {
     LOG(WARNING) << settings.OwnName("ssl.truststore.location")
                  << " is not set: no client certificate is accepted";
@@ -61,9 +100,7 @@ bool TlsContext::demands_certificate() const {
 
 std::time_t TlsContext::certificate_expiry() const {
   const X509* const own = SSL_CTX_get0_certificate(ssl_.get());
-  std::tm time{};
-  return own != nullptr && ASN1_TIME_to_tm(X509_get0_notAfter(own), &time) == 1 ? ::timegm(&time)
-                                                                                : 0;
+  return own != nullptr ? ExpiryOf(own) : 0;
 }
 
 Result<std::shared_ptr<const TlsContext>> TlsContext::Read(const ListenerSettings& settings,
