@@ -12,6 +12,7 @@
 #include "engine/base/fault_point.h"
 #include "engine/base/rocks_status.h"
 #include "engine/store/segment_indexer.h"
+#include "protocol/base/disk_wait.h"
 
 // One turn of the thread:
 //
@@ -189,7 +190,7 @@ bool Committer::MayWriteHere() {
     return !one.sync && !one.sync_by && segments_.IsForFileAlone(one);
   };
   return std::ranges::all_of(queue_, is_quick) &&
-         burst_limit_.Take(admitted_bytes_, options_.clock->Now());
+         burst_limit_.Take(admitted_bytes_, options_.clock->Now()) && DiskWait::AdmitWrite();
 }
 
 void Committer::WakeThread() {
@@ -397,6 +398,12 @@ void Committer::WriteGroup(std::vector<Commit>& group) {
     Complete(group, refusal);
     return;
   }
+  Complete(group, FromRocks(Write(group), "commit"));
+}
+
+// An event loop that is stuck here is run by another thread, so no completion may run meanwhile.
+rocksdb::Status Committer::Write(std::vector<Commit>& group) {
+  const DiskWait wait;
   rocksdb::Status written;
   const bool sync_log = BuildBatch(group, written);
   const bool sync = std::ranges::any_of(group, &Commit::sync);
@@ -420,7 +427,7 @@ void Committer::WriteGroup(std::vector<Commit>& group) {
       if (sync_log && !segments_.has_due()) sync_by_.reset();
     }
   }
-  Complete(group, FromRocks(written, "commit"));
+  return written;
 }
 
 // The segments first: what RocksDB's log has cannot be taken back.

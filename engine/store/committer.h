@@ -142,6 +142,7 @@ class Committer final : private CommitBurst::Sleeper {
   void Rest() REQUIRES(mutex_);
   void TakeGroup(std::vector<Commit>& group) REQUIRES(mutex_);
   void WriteGroup(std::vector<Commit>& group) EXCLUDES(mutex_);
+  rocksdb::Status Write(std::vector<Commit>& group) EXCLUDES(mutex_);
   void SetAsideHeld(std::vector<Commit>& group) EXCLUDES(mutex_);
   // What of a group has to be fsynced besides segments.
   bool BuildBatch(std::vector<Commit>& group, rocksdb::Status& status) EXCLUDES(mutex_);

@@ -13,6 +13,9 @@
 #include <utility>
 #include <vector>
 
+#include <boost/asio/post.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
 #include "engine/api/commit_burst.h"
 #include "protocol/base/big_endian.h"
 #include "protocol/records/record_batch.h"
@@ -463,7 +466,15 @@ asio::awaitable<ProduceHandler::Response> ProduceHandler::Handle(RequestContext&
     co_await passed->Send(batches);
   }
   std::optional<ReplicaWait> wait;
-  const auto appends = BeginAppends(ctx, request, batches, wait);
+  std::shared_ptr<Appends> appends;
+  const bool shares_commit = ctx.frame_bytes() <= kSharedCommitBytesMax;
+  {
+    engine::CommitBurst burst;
+    appends = BeginAppends(ctx, request, batches, wait);
+    if (shares_commit) CommitRelay::Of(ctx.executor()).WakeAfterTurn(burst);
+  }
+  // The request keeps the committers alive until the relay has woken them.
+  if (shares_commit) co_await asio::post(ctx.executor(), asio::use_awaitable);
   const std::vector<Result<engine::AppendResult>> results = co_await All(appends);
   for (std::size_t i = 0; i < batches.size(); ++i) AnswerAppend(batches[i], results[i]);
   wait.reset();

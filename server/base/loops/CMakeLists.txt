@@ -2,6 +2,7 @@
 target_sources(gneiss_server PRIVATE
   await_callback.cc
   block_on.cc
+  loop_standby.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/commit_relay.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/event_loop.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/live_tasks.cc

@@ -40,10 +40,17 @@ void CommitRelay::WakeUp() {
   }
 }
 
-// A committer may write on this thread. Its completions then run in the same handler.
+engine::CommitBurst::Sleeper* CommitRelay::TakeCommitter() {
+  Sleeper* const committer = committers_.back();
+  committers_.pop_back();
+  return committer;
+}
+
+// A committer may write on this thread. Its completions then run in the same handler. If the write
+// hangs, this function is entered again meanwhile.
 void CommitRelay::Run() {
-  for (Sleeper* const committer : committers_) committer->WakeUp();
-  committers_.clear();
+  while (committers_.size() > 1) TakeCommitter()->WakeUp();
+  if (!committers_.empty()) standby_.AllowWrite([this] { TakeCommitter()->WakeUp(); });
   {
     MutexLock lock(mutex_);
     running_.swap(posted_);
@@ -54,6 +61,7 @@ void CommitRelay::Run() {
 }
 
 void CommitRelay::shutdown() {
+  standby_.Stop();
   Queue dropped;
   MutexLock lock(mutex_);
   dropped.swap(posted_);

@@ -6,9 +6,11 @@
 
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/post.hpp>
 
 #include "engine/api/commit_burst.h"
 #include "protocol/base/mutex.h"
+#include "server/base/loops/loop_standby.h"
 
 namespace gneiss::server {
 
@@ -39,6 +41,7 @@ class CommitRelay final : public asio::execution_context::service,
 
   void WakeUp() override EXCLUDES(mutex_);
   void shutdown() override EXCLUDES(mutex_);
+  Sleeper* TakeCommitter();
   void Run() EXCLUDES(mutex_);
 
   asio::io_context& loop_;
@@ -47,6 +50,7 @@ class CommitRelay final : public asio::execution_context::service,
   Mutex mutex_;
   Queue posted_ GUARDED_BY(mutex_);
   bool is_scheduled_ GUARDED_BY(mutex_) = false;  // a Run is going to take posted_
+  LoopStandby standby_{loop_, [this] { asio::post(loop_, [this] { Run(); }); }};
 };
 
 }  // namespace gneiss::server

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+namespace gneiss {
+
+// DiskWait marks a stretch in which its thread may wait for a disk. Whoever owns the thread
+// observes that, to detect a hung disk or to have another thread do its work meanwhile. Stretches
+// may nest.
+class DiskWait {
+ public:
+  // As it is, for a thread that must never write.
+  class Observer {
+   public:
+    virtual ~Observer() = default;
+    virtual void OnBegin() {}
+    virtual void OnProgress() {}
+    virtual void OnEnd() {}
+    virtual bool AdmitWrite() { return false; }
+  };
+
+  // Attaches an observer to this thread while it lives.
+  class Observation {
+   public:
+    explicit Observation(Observer& observer);
+    ~Observation();
+    Observation(const Observation&) = delete;
+    Observation& operator=(const Observation&) = delete;
+
+   private:
+    Observer* const previous_;
+  };
+
+  DiskWait();
+  ~DiskWait();
+  DiskWait(const DiskWait&) = delete;
+  DiskWait& operator=(const DiskWait&) = delete;
+
+  // A long read has got a part of its bytes, so the disk is slow at worst.
+  static void NoteProgress();
+  // Whether this thread may do one write in a committer's place.
+  static bool AdmitWrite();
+};
+
+}  // namespace gneiss
