@@ -223,7 +223,7 @@ FOLDERS = {
         "<boost/url> <openssl>",
     "server/net": "net/counters net/dispatch quota security config base/loops <boost/asio>",
     "server/net/counters": "net/dispatch",
-    "server/net/dispatch": "quota security/authorizer config metadata <boost/asio>",
+    "server/net/dispatch": "quota security/authorizer config metadata base/loops <boost/asio>",
     "server/quota": "metadata",
     "server/security": "config metadata <boost/json> <openssl>",
     "server/security/authorizer": "config metadata <boost/asio>",

@@ -103,8 +103,7 @@ inline constexpr std::size_t kElementsOnLoopMax = 2000;
 // And the next of its kind from a connection whose last one took longer than this.
 inline constexpr std::chrono::milliseconds kLoopStretchMax{5};
 
-// The first of the work loops has the frames above this size to itself.
-inline constexpr int kWorkLoops = 4;
+// One work loop has the frames above this size to itself.
 inline constexpr std::size_t kLargestFrameBytes = std::size_t{1} << 20;
 
 // Storage threads are shared too: who has much for them to do lets others in between.
@@ -123,7 +122,7 @@ inline constexpr std::chrono::seconds kCertificateCheckInterval{1};
 // --- threads, start and stop ---
 
 inline constexpr std::size_t kEventLoopsMax = 128;
-inline constexpr int kStorageThreads = 2;                // cold reads and checks of large batches
+inline constexpr std::size_t kIoThreadsMax = 256;
 inline constexpr std::chrono::seconds kStopTimeout{20};  // then the stop is reported as unclean
 
 // What a clean stop plans for closing the engine. Docker kills a container 10 s after SIGTERM.

@@ -13,6 +13,7 @@
 #include "engine/stores/descriptors.h"
 #include "server/admin/metrics/cluster_metrics.h"
 #include "server/admin/metrics/process_metrics.h"
+#include "server/admin/metrics/queue_metrics.h"
 #include "server/admin/metrics/security_metrics.h"
 #include "server/admin/metrics/upstream_link_metrics.h"
 #include "server/backup/backup_service.h"
@@ -137,11 +138,12 @@ BrokerImpl::BrokerImpl(BrokerOptions options, engine::FoundData found_data)
           .work_loops = &work_loops_,
           .scram_accounts = security_.Accounts(),
           .failed_login_delay = config_.failed_login_delay,
-          .handshakes = &handshakes_,
           .serves_peers_only = &serves_peers_only_,
           .pause_detector = &pause_detector_},
       loops_(MakeLoops(EventLoops(config_, options.event_loops))),
-      work_loops_(tasks_, ServedApis()),
+      work_loops_(tasks_, ServedApis(),
+                  {.loops = std::max<std::size_t>(3, loops_.size() / 2),
+                   .serves_replicas = config_.quorum.has_value()}),
       listeners_({.loops = Pointers(loops_),
                   .counts = connection_counts_,
                   .services = connection_services_,
@@ -195,7 +197,6 @@ Status BrokerImpl::ApplyJoinMode() {
 
 Status BrokerImpl::OpenData() {
   GNEISS_RETURN_IF_ERROR(ApplyJoinMode());
-  storage_ = std::make_unique<StoragePool>(limits::kStorageThreads);
   engine::EngineOptions options = EngineOptionsOf(config_, memory_plan_);
   options.segments.close_time_max = limits::kEngineCloseMax;
   if (waits_for_room_) options.on_wait_for_room = [this] { lacks_room_ = true; };
@@ -349,7 +350,7 @@ void BrokerImpl::OpenShareCoordinator(const std::function<void()>& shed_load) {
                               .clock = Clock::System(),
                               .metadata = *metadata_,
                               .partitions = *partitions_,
-                              .storage = *storage_,
+                              .queues = queues_,
                               .timers = loops_.front()->loop.executor(),
                               .shed_load = shed_load});
   share_persister_ = std::make_unique<RoutingSharePersister>(RoutingSharePersister::Parts{
@@ -392,7 +393,7 @@ void BrokerImpl::OpenCoordinators() {
                               .clock = Clock::System(),
                               .metadata = *metadata_,
                               .partitions = *partitions_,
-                              .storage = *storage_,
+                              .queues = queues_,
                               .timers = loops_.front()->loop.executor(),
                               .share_persister = *share_persister_,
                               .shed_load = shed_load});
@@ -423,7 +424,7 @@ void BrokerImpl::OpenCoordinators() {
                                     .partitions = *partitions_,
                                     .markers = *transaction_markers_,
                                     .producer_ids = *producer_ids_,
-                                    .storage = *storage_,
+                                    .queues = queues_,
                                     .tasks = tasks_,
                                     .loop = loops_.front()->loop.executor(),
                                     .others = others,
@@ -447,7 +448,7 @@ void BrokerImpl::OpenSharePartitions() {
                                    .services = {.clock = Clock::System(),
                                                 .persister = *share_persister_,
                                                 .dead_letters = *dead_letters_,
-                                                .storage = *storage_,
+                                                .queues = queues_,
                                                 .loop = loops_.front()->loop.executor(),
                                                 .source_of = source_of,
                                                 .status_if_unlinked = status_if_unlinked}});
@@ -535,6 +536,10 @@ void BrokerImpl::FollowDynamicConfig() {
     engine_->SetCleanerOptions(CleanerOptionsOf(
         config,
         ConfigDouble(BrokerSettingInForce(config_, image, "log.cleaner.io.buffer.load.factor"))));
+    queues_.SetIoThreads(BrokerSettingIfGiven(config_, image, "num.io.threads")
+                             .transform([](const std::string& text) {
+                               return static_cast<std::size_t>(ConfigInteger(text));
+                             }));
     engine::PartitionPlaces& places = engine_->places();
     places.SetCordoned(CordonedDirs(config_, image));
     places.SetMovePace({.bytes_per_second = MoveBytesPerSecond(config_, image)});
@@ -582,6 +587,13 @@ PageSources BrokerImpl::Sources() {
           }};
 }
 
+std::vector<QueueStats> BrokerImpl::Queues() const {
+  std::vector<QueueStats> stats = queues_.Stats();
+  work_loops_.AddStatsTo(stats);
+  if (colocated_ != nullptr) std::ranges::move(colocated_->Queues(), std::back_inserter(stats));
+  return stats;
+}
+
 std::string BrokerImpl::MetricsText() const {
   MetricFamilies families;
   AddProcessMetrics(families);
@@ -604,6 +616,7 @@ std::string BrokerImpl::MetricsText() const {
     }
     AddClusterMetrics(*metadata_->image(), config_.node_id, contact, families);
   }
+  AddQueueMetrics(Queues(), families);
   TlsByListener tls = admin_.Tls();
   if (colocated_ != nullptr) colocated_->AddMetricsTo(families, tls);
   AddSecurityMetrics(tls, families);
@@ -682,7 +695,8 @@ Status BrokerImpl::Serve() {
   key_indexer_->Start();
   delays_->Start();
   scanner_.Start(config_, *engine_, *metadata_, *partitions_);
-  idle_trim_ = std::make_unique<IdleTrim>(loops_.front()->loop.context(), tasks_, *storage_);
+  idle_trim_ =
+      std::make_unique<IdleTrim>(loops_.front()->loop.context(), tasks_, queues_.background());
   idle_trim_->Start();
   work_loops_.Start();
   for (const auto& loop : loops_) {
@@ -801,8 +815,7 @@ Status BrokerImpl::Stop() {
     remote_tier_.reset();
   }
   if (local_ != nullptr) local_->Stop();
-  if (storage_ != nullptr) storage_->Join();
-  handshakes_.Join();
+  queues_.Join();
   // Once: a second Close says nothing of what the first has failed to write.
   if (engine_ != nullptr && !std::exchange(is_closed_, true)) {
     if (Status closed = engine_->Close(); !closed && stopped) stopped = std::move(closed);

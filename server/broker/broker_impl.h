@@ -18,7 +18,7 @@
 #include "server/admin/telemetry/client_telemetry.h"
 #include "server/base/loops/live_tasks.h"
 #include "server/base/loops/pause_detector.h"
-#include "server/base/loops/storage_pool.h"
+#include "server/base/loops/work_queues.h"
 #include "server/broker/admin_server.h"
 #include "server/broker/cluster_node.h"
 #include "server/broker/colocated_controller.h"
@@ -119,7 +119,7 @@ class BrokerImpl final : public Broker {
   FetchSessionCache& fetch_sessions() const override { return *fetch_sessions_; }
   ProducerIdAllocator& producer_ids() const override { return *producer_ids_; }
   ClientTelemetry& telemetry() const override { return *telemetry_; }
-  StoragePool& storage() const override { return *storage_; }
+  WorkQueues& queues() const override { return queues_; }
   ClientQuotas& quotas() const override { return quotas_; }
   TransactionMarkers& transaction_markers() const override { return *transaction_markers_; }
   PeerCalls* peer_calls() const override {
@@ -164,6 +164,7 @@ class BrokerImpl final : public Broker {
   void StartConsole();
   // What HTTP asks for, on its threads, from before the data is open until Stop.
   PageSources Sources();
+  std::vector<QueueStats> Queues() const;
   std::string MetricsText() const;
   Readiness CheckReadiness() const;
   void CloseConnections();
@@ -198,8 +199,7 @@ class BrokerImpl final : public Broker {
   LazySender sender_{[this] { return MakeSender(/*reaches_peers=*/true); }};  // has a loop too
   // Serves on during a controlled shutdown, as the share partitions do.
   LazySender dead_letter_sender_{[this] { return MakeSender(/*reaches_peers=*/false); }};
-  StoragePool handshakes_{1};  // of TLS: thousands at once only delay each other
-  std::unique_ptr<StoragePool> storage_;
+  mutable WorkQueues queues_{config_.log_dirs};
   std::unique_ptr<engine::Engine> engine_;
   std::unique_ptr<LocalController> local_;  // one of these two
   std::unique_ptr<ClusterNode> cluster_;

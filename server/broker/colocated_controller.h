@@ -4,6 +4,7 @@
 #include "server/admin/metrics/metric_families.h"
 #include "server/admin/metrics/security_metrics.h"
 #include "server/admin/readiness.h"
+#include "server/base/queue_stats.h"
 
 namespace gneiss::server {
 
@@ -18,6 +19,7 @@ class ColocatedController {
   virtual Readiness CheckReadiness() const = 0;
   // Its listeners are added to `tls`.
   virtual void AddMetricsTo(MetricFamilies& out, TlsByListener& tls) const = 0;
+  virtual std::vector<QueueStats> Queues() const = 0;
 };
 
 }  // namespace gneiss::server

@@ -19,8 +19,8 @@ void FreedMemory::GiveBack() {
   left_ = ::mallinfo2().fordblks;  // still counts what was given back
 }
 
-IdleTrim::IdleTrim(asio::io_context& loop, LiveTasks& tasks, StoragePool& storage)
-    : loop_(loop), tasks_(tasks), storage_(storage), timer_(loop) {}
+IdleTrim::IdleTrim(asio::io_context& loop, LiveTasks& tasks, WorkQueue& queue)
+    : loop_(loop), tasks_(tasks), queue_(queue), timer_(loop) {}
 
 void IdleTrim::Start() { Supervise(tasks_, loop_.get_executor(), "idle trim", Run(this)); }
 
@@ -47,7 +47,7 @@ asio::awaitable<void> IdleTrim::Run(IdleTrim* self) {
       if (is_worth_it) freed->GiveBack();
       return is_worth_it;
     };
-    co_await self->storage_.Run(std::move(work));
+    co_await self->queue_.Run(std::move(work));
   }
 }
 

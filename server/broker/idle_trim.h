@@ -8,7 +8,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include "server/base/loops/live_tasks.h"
-#include "server/base/loops/storage_pool.h"
+#include "server/base/loops/work_queue.h"
 
 namespace gneiss::server {
 
@@ -33,7 +33,7 @@ class FreedMemory {
 class IdleTrim {
  public:
   // All of it outlives this object.
-  IdleTrim(asio::io_context& loop, LiveTasks& tasks, StoragePool& storage);
+  IdleTrim(asio::io_context& loop, LiveTasks& tasks, WorkQueue& queue);
 
   void Start();
   void Stop();
@@ -43,7 +43,7 @@ class IdleTrim {
 
   asio::io_context& loop_;
   LiveTasks& tasks_;
-  StoragePool& storage_;
+  WorkQueue& queue_;
   asio::steady_timer timer_;
   FreedMemory freed_;  // on a storage thread, one turn after the other
   bool stopping_ = false;

@@ -11,6 +11,7 @@
 
 #include "engine/stores/descriptors.h"
 #include "server/admin/metrics/process_metrics.h"
+#include "server/admin/metrics/queue_metrics.h"
 #include "server/admin/metrics/request_metrics.h"
 #include "server/broker/part_options.h"
 #include "server/cluster/controller/features.h"
@@ -124,10 +125,9 @@ ControllerServer::ControllerServer(BrokerConfig config, std::string http_address
           .limits = ControllerLimitsOf(config_),
           .work_loops = &work_loops_,
           .scram_accounts = Accounts(),
-          .failed_login_delay = config_.failed_login_delay,
-          .handshakes = &storage_},
+          .failed_login_delay = config_.failed_login_delay},
       loop_("controller-loop", ControllerApis()),
-      work_loops_(tasks_, ControllerApis()),
+      work_loops_(tasks_, ControllerApis(), {.owner = "controller"}),
       listeners_({.loops = {&loop_},
                   .counts = connection_counts_,
                   .services = connection_services_,
@@ -261,12 +261,19 @@ void ControllerServer::AddMetricsTo(MetricFamilies& out, TlsByListener& tls) con
   tls.merge(admin_.Tls());
 }
 
+std::vector<QueueStats> ControllerServer::Queues() const {
+  std::vector<QueueStats> stats = queues_.Stats();
+  work_loops_.AddStatsTo(stats);
+  return stats;
+}
+
 std::string ControllerServer::MetricsText() const {
   MetricFamilies families;
   TlsByListener tls;
   AddProcessMetrics(families);
   AddRequestMetrics(std::array{&loop_.metrics}, work_loops_.metrics(), families);
   AddMetricsTo(families, tls);
+  AddQueueMetrics(Queues(), families);
   AddSecurityMetrics(tls, families);
   return families.Text();
 }
@@ -305,7 +312,7 @@ Status ControllerServer::Stop() {
                                        " requests to the controller did not end in time");
     }
   }
-  storage_.Join();
+  queues_.Join();
   work_loops_.Stop();
   loop_.loop.Stop();
   return {};

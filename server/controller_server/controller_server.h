@@ -6,7 +6,7 @@
 #include <string>
 
 #include "server/base/loops/live_tasks.h"
-#include "server/base/loops/storage_pool.h"
+#include "server/base/loops/work_queues.h"
 #include "server/broker/admin_server.h"
 #include "server/broker/colocated_controller.h"
 #include "server/broker/node_security.h"
@@ -57,11 +57,12 @@ class ControllerServer final : public ApiServer, public ColocatedController {
   MetadataSource& metadata() const override { return *controller_; }
   QuorumController& controller() const override { return *controller_; }
   ClientQuotas& quotas() const override { return quotas_; }
-  StoragePool& storage() const override { return storage_; }
+  WorkQueues& queues() const override { return queues_; }
 
   bool LacksQuorum() const override;
   Readiness CheckReadiness() const override;
   void AddMetricsTo(MetricFamilies& out, TlsByListener& tls) const override;
+  std::vector<QueueStats> Queues() const override;
 
  private:
   ControllerServer(BrokerConfig config, std::string http_address);
@@ -89,7 +90,7 @@ class ControllerServer final : public ApiServer, public ColocatedController {
   ConnectionServices connection_services_;
   LoopWithConnections loop_;
   WorkLoops work_loops_;
-  mutable StoragePool storage_{1};  // also for TLS handshakes
+  mutable WorkQueues queues_{{}, "controller"};
   std::unique_ptr<RaftService> raft_;
   std::unique_ptr<QuorumController> controller_;
   mutable std::atomic<bool> has_loaded_metadata_ = false;

@@ -38,7 +38,7 @@ class JoinListener final : public ApiServer {
   MetadataSource& metadata() const override { return broker_.metadata(); }
   Controller& controller() const override { return broker_.controller(); }
   ClientQuotas& quotas() const override { return broker_.quotas(); }
-  StoragePool& storage() const override { return broker_.storage(); }
+  WorkQueues& queues() const override { return broker_.queues(); }
 
  private:
   JoinListener(BrokerConfig config, BrokerImpl& broker, std::function<void()> on_join);

@@ -1,6 +1,5 @@
 # One pair of files per API; handlers.h is the list of them.
 target_sources(gneiss_server PRIVATE
-  ${CMAKE_CURRENT_SOURCE_DIR}/common/request_wakeup.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/fetch.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/fetch_upstream.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/fetch_write_batches.cc

@@ -13,12 +13,12 @@
 
 #include "engine/api/partition_places.h"
 #include "server/base/error_mapping.h"
-#include "server/base/loops/storage_pool.h"
 #include "server/cluster/controller/topic_name.h"
 #include "server/config/log_dirs.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/claim.h"
 #include "server/replica/partitions/partition_lookup.h"
 
 namespace gneiss::server {
@@ -155,7 +155,7 @@ boost::asio::awaitable<AlterReplicaLogDirsHandler::Response> AlterReplicaLogDirs
   auto work = [&broker = ctx.broker(), request = std::move(request)]() {
     return Alter(broker, request);
   };
-  co_return co_await ctx.broker().storage().Run(std::move(work));
+  co_return co_await ctx.broker().queues().all_log_dirs().Run(std::move(work), KeptClaimOf(ctx));
 }
 
 }  // namespace gneiss::server

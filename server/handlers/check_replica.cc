@@ -8,11 +8,11 @@
 #include "engine/api/replica_health.h"
 #include "protocol/replica_checks.h"
 #include "server/base/loops/await_callback.h"
-#include "server/base/loops/storage_pool.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/claim.h"
 #include "server/replica/partitions/copy_source.h"
 #include "server/replica/partitions/partition_lookup.h"
 #include "server/replica/verify/replica_check.h"
@@ -52,7 +52,9 @@ boost::asio::awaitable<CheckReplicaHandler::Response> CheckReplicaHandler::Handl
     co_return response;
   }
   auto work = [&found, &request] { return CheckReplica(*found.partition->log, request); };
-  co_return co_await broker.storage().Run(std::move(work));
+  co_return co_await broker.queues()
+      .log_dir(found.partition->log->log_dir_index())
+      .reads.Run(std::move(work), ClaimOf(ctx));
 }
 
 }  // namespace gneiss::server

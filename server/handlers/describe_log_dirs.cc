@@ -13,13 +13,13 @@
 #include "protocol/base/clock.h"
 #include "protocol/error_codes.h"
 #include "server/base/limits.h"
-#include "server/base/loops/storage_pool.h"
 #include "server/config/log_dirs.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/metadata_source.h"
 #include "server/metadata/metadata_version.h"
 #include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/claim.h"
 #include "server/replica/partitions/partition_table.h"
 
 namespace gneiss::server {
@@ -161,7 +161,7 @@ boost::asio::awaitable<DescribeLogDirsHandler::Response> DescribeLogDirsHandler:
       if (!walk) walk.emplace(broker, request);
       return walk->Continue();
     };
-    goes_on = co_await ctx.broker().storage().Run(std::move(work));
+    goes_on = co_await ctx.broker().queues().all_log_dirs().Run(std::move(work), ClaimOf(ctx));
   }
   co_return walk->TakeResponse();
 }

@@ -13,7 +13,6 @@
 
 #include "server/base/error_mapping.h"
 #include "server/base/isolation_level.h"
-#include "server/base/loops/storage_pool.h"
 #include "server/config/config_schema.h"
 #include "server/config/effective_config.h"
 #include "server/config/setting_hints.h"
@@ -22,6 +21,7 @@
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
 #include "server/net/dispatch/charge.h"
+#include "server/net/dispatch/claim.h"
 #include "server/replica/fetch/fetch_memory_budget.h"
 #include "server/replica/fetch/fetch_messages.h"
 #include "server/replica/fetch/fetch_pass.h"
@@ -253,7 +253,7 @@ asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access,
         const ThreadTime time(ctx);
         return pass.Run(engine::ReadTier::kAll);
       };
-      co_await ctx.broker().storage().Run(std::move(work));
+      co_await ctx.broker().queues().log_dir(0).reads.Run(std::move(work), ClaimOf(ctx));
     }
     look.answers = pass.TakeAnswers();
     if (copies) last |= co_await copies->ReadMisses(look.items, look.answers);

@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "server/base/isolation_level.h"
-#include "server/handlers/common/request_wakeup.h"
 #include "server/handlers/common/upstream_lookup.h"
 #include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/request_wakeup.h"
 #include "server/replica/partitions/partition_lookup.h"
 #include "server/upstream/client/upstream_client.h"
 #include "server/upstream/unlinked_cache.h"

@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "server/base/limits.h"
-#include "server/base/loops/storage_pool.h"
 #include "server/handlers/common/upstream_lookup.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/claim.h"
 #include "server/replica/partitions/key_indexer.h"
 #include "server/replica/partitions/partition_lookup.h"
 #include "server/replica/replication/replica_set.h"
@@ -77,11 +77,19 @@ struct KeySearch {
     return ErrorCode::kNone;
   }
 
-  // One turn on a storage thread. True: the response is complete.
+  int NextLogDir() const {
+    if (searched.size() == request.partitions.size()) return 0;
+    const auto found =
+        finder.Find(request.topic_id, PartitionId(request.partitions[searched.size()]));
+    return found.partition != nullptr ? found.partition->log->log_dir_index() : 0;
+  }
+
+  // One turn on a thread of NextLogDir. True: the response is complete.
   bool Continue() {
     const TimePoint stop = Clock::System().Now() + limits::kStorageTurn;
+    const int dir = NextLogDir();
     while (response.error_code == 0 && searched.size() < request.partitions.size()) {
-      if (Clock::System().Now() >= stop) return false;
+      if (Clock::System().Now() >= stop || NextLogDir() != dir) return false;
       response.error_code = ToWire(SearchPartition(request.partitions[searched.size()]));
     }
     return true;
@@ -99,7 +107,9 @@ boost::asio::awaitable<FindKeyHandler::Response> FindKeyHandler::Handle(RequestC
   KeySearch search{ctx, request, finder, broker.key_indexer()->index()};
   for (bool is_complete = false; !is_complete;) {
     auto work = [&search] { return search.Continue(); };
-    is_complete = co_await broker.storage().Run(std::move(work));
+    is_complete = co_await broker.queues()
+                      .log_dir(search.NextLogDir())
+                      .reads.Run(std::move(work), ClaimOf(ctx));
   }
   co_return std::move(search.response);
 }

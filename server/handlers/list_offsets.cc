@@ -15,14 +15,14 @@
 #include "server/base/error_mapping.h"
 #include "server/base/isolation_level.h"
 #include "server/base/limits.h"
-#include "server/base/loops/storage_pool.h"
 #include "server/config/config_schema.h"
 #include "server/config/effective_config.h"
-#include "server/handlers/common/request_wakeup.h"
 #include "server/handlers/common/upstream_lookup.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/claim.h"
+#include "server/net/dispatch/request_wakeup.h"
 #include "server/replica/partitions/partition_lookup.h"
 #include "server/replica/replication/replica_set.h"
 #include "server/upstream/topics/linked_topics.h"
@@ -112,13 +112,14 @@ void Run(Search& search) {
   search.answer->leader_epoch = (*found)->leader_epoch.value();
 }
 
-// Searches on from `next`, as long as others can wait for a storage thread. Returns where it
-// stopped.
+// Searches on from `next`, for one turn and within one log directory. Returns where it stopped.
 std::size_t RunSome(std::vector<Search>& searches, std::size_t next) {
   const TimePoint stop = Clock::System().Now() + limits::kStorageTurn;
+  const int dir = searches[next].partition->log->log_dir_index();
   do {
     Run(searches[next++]);
-  } while (next < searches.size() && Clock::System().Now() < stop);
+  } while (next < searches.size() && Clock::System().Now() < stop &&
+           searches[next].partition->log->log_dir_index() == dir);
   return next;
 }
 
@@ -138,7 +139,9 @@ asio::awaitable<void> RunSearches(RequestContext& ctx, std::vector<Search> searc
   while (true) {
     for (std::size_t done = 0; done < searches.size();) {
       auto work = [&searches, &done] { return RunSome(searches, done); };
-      done = co_await broker.storage().Run(std::move(work));
+      done = co_await broker.queues()
+                 .log_dir(searches[done].partition->log->log_dir_index())
+                 .reads.Run(std::move(work), ClaimOf(ctx));
     }
     std::erase_if(searches, std::not_fn(&Search::awaits_download));
     const TimePoint now = broker.clock().Now();

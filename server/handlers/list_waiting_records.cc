@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <vector>
 
-#include "server/base/loops/storage_pool.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/claim.h"
 #include "server/replica/partitions/key_indexer.h"
 #include "server/replica/partitions/partition_lookup.h"
 #include "server/share/share_partition_manager.h"
@@ -73,7 +73,9 @@ boost::asio::awaitable<ListWaitingRecordsResponse> ListWaitingRecordsHandler::Ha
     const auto list = [&] {
       return ListPendingTimers(*broker.key_indexer(), *found.partition, limit);
     };
-    co_return co_await broker.storage().Run(list);
+    co_return co_await broker.queues()
+        .log_dir(found.partition->log->log_dir_index())
+        .reads.Run(list, ClaimOf(ctx));
   }
   if (!access.MayGroup(AclOperation::kDescribe, request.group_id))
     co_return Response{.error_code = ToWire(ErrorCode::kGroupAuthorizationFailed), .entries = {}};

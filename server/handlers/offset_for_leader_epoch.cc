@@ -12,11 +12,11 @@
 #include "engine/api/log_gaps.h"
 #include "server/base/error_mapping.h"
 #include "server/base/isolation_level.h"
-#include "server/base/loops/storage_pool.h"
 #include "server/handlers/common/upstream_lookup.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/claim.h"
 #include "server/replica/partitions/partition_lookup.h"
 #include "server/upstream/upstream.h"
 
@@ -27,24 +27,27 @@ namespace {
 using protocol::OffsetForLeaderEpochRequest;
 using protocol::OffsetForLeaderEpochResponse;
 
-boost::asio::awaitable<engine::EpochEnd> EndForConsumer(Broker& broker, PartitionPtr partition,
-                                                        LeaderEpoch epoch) {
+boost::asio::awaitable<engine::EpochEnd> EndForConsumer(const RequestContext& ctx,
+                                                        PartitionPtr partition, LeaderEpoch epoch) {
   auto end = engine::EndOfEpochForConsumer(*partition->log, epoch, engine::ReadTier::kMemory);
   if (!end) {
     auto work = [partition, epoch] {
       return engine::EndOfEpochForConsumer(*partition->log, epoch, engine::ReadTier::kAll);
     };
-    end = co_await broker.storage().Run(std::move(work));
+    end = co_await ctx.broker()
+              .queues()
+              .log_dir(partition->log->log_dir_index())
+              .reads.Run(std::move(work), ClaimOf(ctx));
   }
   co_return *end;
 }
 
 boost::asio::awaitable<OffsetForLeaderEpochResponse::EpochEndOffset> EndOf(
-    Broker& broker, const PartitionFinder& finder, BrokerId replica, const std::string& topic,
-    const OffsetForLeaderEpochRequest::OffsetForLeaderPartition& asked) {
+    const RequestContext& ctx, const PartitionFinder& finder, BrokerId replica,
+    const std::string& topic, const OffsetForLeaderEpochRequest::OffsetForLeaderPartition& asked) {
   OffsetForLeaderEpochResponse::EpochEndOffset answer;
   answer.partition = asked.partition;
-  const bool may_be_stale = broker.metadata().MayBeStale();
+  const bool may_be_stale = ctx.broker().metadata().MayBeStale();
   const PartitionLookup found = finder.FindInEpoch(topic, PartitionId(asked.partition),
                                                    LeaderEpoch(asked.current_leader_epoch));
   answer.error_code = ToWire(found.error);
@@ -57,7 +60,7 @@ boost::asio::awaitable<OffsetForLeaderEpochResponse::EpochEndOffset> EndOf(
   }
   const engine::EpochEnd end = replica >= BrokerId(0)
                                    ? found.partition->log->EndOffsetForEpoch(epoch)
-                                   : co_await EndForConsumer(broker, found.partition, epoch);
+                                   : co_await EndForConsumer(ctx, found.partition, epoch);
   answer.leader_epoch = end.leader_epoch.value();
   answer.end_offset = end.end_offset.value();
   co_return answer;
@@ -119,7 +122,7 @@ boost::asio::awaitable<OffsetForLeaderEpochHandler::Response> OffsetForLeaderEpo
     auto& topic_answer = response.topics.emplace_back();
     for (const Request::OffsetForLeaderPartition& partition : topic.partitions) {
       topic_answer.partitions.push_back(
-          co_await EndOf(broker, finder, BrokerId(request.replica_id), topic.topic, partition));
+          co_await EndOf(ctx, finder, BrokerId(request.replica_id), topic.topic, partition));
     }
     topic_answer.topic = std::move(topic.topic);
   }

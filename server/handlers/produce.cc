@@ -24,7 +24,6 @@
 #include "server/base/limits.h"
 #include "server/base/loops/commit_relay.h"
 #include "server/base/loops/completions.h"
-#include "server/base/loops/storage_pool.h"
 #include "server/handlers/common/loop_share.h"
 #include "server/handlers/common/replica_wait.h"
 #include "server/handlers/produce_answer.h"
@@ -38,6 +37,7 @@
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
 #include "server/net/dispatch/charge.h"
+#include "server/net/dispatch/claim.h"
 #include "server/net/dispatch/encode_response.h"
 #include "server/net/dispatch/known_brokers.h"
 #include "server/replica/partitions/partition_lookup.h"
@@ -450,7 +450,8 @@ asio::awaitable<ProduceHandler::Response> ProduceHandler::Handle(RequestContext&
       const ThreadTime time(ctx);
       return Validate(batches, version, now, Unpacking::kAny);
     };
-    co_await ctx.broker().storage().Run(std::move(work));
+    co_await ctx.broker().queues().cpu().Run(
+        std::move(work), request.acks == kNoAnswer ? KeptClaimOf(ctx) : ClaimOf(ctx));
   }
   if (std::ranges::any_of(batches, NeedsSchemaIds)) {
     DropRefused(batches);

@@ -12,10 +12,10 @@
 #include "protocol/records/event_headers.h"
 #include "protocol/records/murmur2.h"
 #include "server/base/limits.h"
-#include "server/base/loops/storage_pool.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
 #include "server/net/dispatch/charge.h"
+#include "server/net/dispatch/claim.h"
 #include "server/replica/partitions/key_indexer.h"
 
 namespace gneiss::server {
@@ -149,7 +149,8 @@ asio::awaitable<bool> PrepareConditions(RequestContext& ctx, std::int32_t timeou
   };
   for (Backoff backoff(milliseconds(1), milliseconds(20));;) {
     const ProduceBatch* waiting = FirstWithoutRoom(broker, batches);
-    if (waiting == nullptr) waiting = co_await broker.storage().Run(prepare);
+    if (waiting == nullptr)
+      waiting = co_await broker.queues().key_index().Run(prepare, KeptClaimOf(ctx));
     if (waiting == nullptr) break;
     if (Clock::System().Now() - start >=
         std::max(milliseconds(ctx.closed() ? 0 : timeout_ms), kKeyIndexWaitMin)) {

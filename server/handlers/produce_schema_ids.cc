@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "server/base/loops/await_callback.h"
-#include "server/base/loops/storage_pool.h"
 #include "server/net/dispatch/broker.h"
 #include "server/net/dispatch/charge.h"
+#include "server/net/dispatch/claim.h"
 #include "server/registry/serde/schema_id.h"
 #include "server/registry/service/schema_registry.h"
 #include "server/registry/store/parsing.h"
@@ -133,12 +133,12 @@ asio::awaitable<void> ValidateSchemaIds(RequestContext& ctx, std::vector<Produce
     unavailable = records::ValidationFailure{
         .message =
             "The topic has schema validation, but the broker has no schema.registry.listeners."};
-  } else if (!co_await ctx.broker().storage().Run(check)) {
+  } else if (!co_await ctx.broker().queues().cpu().Run(check, KeptClaimOf(ctx))) {
     // The schema may have been registered at another broker a moment ago.
     const auto catch_up = [schemas](auto done) { schemas->CatchUpAsync(std::move(done)); };
     const Status caught_up = co_await AwaitCallback<Status>(catch_up);
     if (caught_up) {
-      co_await ctx.broker().storage().Run(check);
+      co_await ctx.broker().queues().cpu().Run(check, KeptClaimOf(ctx));
     } else {
       unavailable = records::ValidationFailure{.code = Errc::kTimedOut,  // producers retry
                                                .message = "The Schema Registry is not available."};

@@ -8,9 +8,9 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include "server/handlers/common/request_wakeup.h"
 #include "server/handlers/produce_batch.h"
 #include "server/net/dispatch/request_context.h"
+#include "server/net/dispatch/request_wakeup.h"
 #include "server/upstream/proxy/passed_write.h"
 
 // Produce for topics that are or were linked to the upstream cluster.

@@ -5,9 +5,9 @@
 
 #include "protocol/error_codes.h"
 #include "server/admin/telemetry/client_telemetry.h"
-#include "server/base/loops/storage_pool.h"
 #include "server/handlers/common/client_instance.h"
 #include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/claim.h"
 
 namespace gneiss::server {
 
@@ -34,7 +34,8 @@ boost::asio::awaitable<PushTelemetryHandler::Response> PushTelemetryHandler::Han
                codec = request.compression_type, metrics = std::move(request.metrics)] {
     return telemetry.Post(grant, client_id, codec, metrics);
   };
-  response.error_code = ToWire(co_await ctx.broker().storage().Run(std::move(work)));
+  response.error_code =
+      ToWire(co_await ctx.broker().queues().cpu().Run(std::move(work), KeptClaimOf(ctx)));
   co_return response;
 }
 

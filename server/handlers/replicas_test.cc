@@ -88,7 +88,7 @@ class BrokerWith final : public Broker {
   ProducerIdAllocator& producer_ids() const override { return other_.producer_ids(); }
   ClientTelemetry& telemetry() const override { return other_.telemetry(); }
   ClientQuotas& quotas() const override { return other_.quotas(); }
-  StoragePool& storage() const override { return other_.storage(); }
+  WorkQueues& queues() const override { return other_.queues(); }
   TransactionMarkers& transaction_markers() const override { return other_.transaction_markers(); }
 
  private:

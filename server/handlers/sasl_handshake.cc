@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "protocol/error_codes.h"
-#include "server/base/loops/storage_pool.h"
 #include "server/handlers/common/stays_local.h"
 #include "server/net/dispatch/api_server.h"
+#include "server/net/dispatch/claim.h"
 #include "server/security/sasl_session.h"
 
 namespace gneiss::server {
@@ -20,7 +20,8 @@ boost::asio::awaitable<SaslHandshakeHandler::Response> SaslHandshakeHandler::Han
     co_return response;
   }
   if (!ctx.sasl()->is_unknown() && ctx.sasl()->current_settings()) {
-    auto settings = co_await ctx.server().storage().Run(ctx.sasl()->current_settings());
+    auto settings = co_await ctx.server().queues().security_files().Run(
+        ctx.sasl()->current_settings(), ClaimOf(ctx));
     if (settings == nullptr) {
       ctx.CloseConnection("its listener no longer accepts authentication");
       co_return response;

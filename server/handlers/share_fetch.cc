@@ -13,12 +13,12 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include "server/base/limits.h"
-#include "server/base/loops/storage_pool.h"
-#include "server/handlers/common/request_wakeup.h"
 #include "server/handlers/common/share_request.h"
 #include "server/net/counters/loop_metrics.h"
 #include "server/net/dispatch/broker.h"
 #include "server/net/dispatch/charge.h"
+#include "server/net/dispatch/claim.h"
+#include "server/net/dispatch/request_wakeup.h"
 #include "server/replica/fetch/fetch_memory_budget.h"
 #include "server/share/share_fetch_pass.h"
 #include "server/share/share_partition_manager.h"
@@ -149,7 +149,7 @@ boost::asio::awaitable<void> AcquireShareRecords(RequestContext& ctx, ShareReque
         const ThreadTime time(ctx);
         return pass.Run(engine::ReadTier::kAll);
       };
-      co_await ctx.broker().storage().Run(std::move(work));
+      co_await ctx.broker().queues().log_dir(0).reads.Run(std::move(work), ClaimOf(ctx));
     }
     if (is_last || std::ranges::any_of(items, EndsShareWait)) co_return;
     if (wakeup == nullptr) {

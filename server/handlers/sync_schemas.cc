@@ -3,9 +3,9 @@
 
 #include <utility>
 
-#include "server/base/loops/storage_pool.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/claim.h"
 #include "server/registry/service/schemas_leader.h"
 
 namespace gneiss::server {
@@ -18,7 +18,7 @@ boost::asio::awaitable<SyncSchemasHandler::Response> SyncSchemasHandler::Handle(
     co_return response;
   }
   auto work = [leader = ctx.broker().schemas_leader(), &request] { return leader->Sync(request); };
-  co_return co_await ctx.broker().storage().Run(std::move(work));
+  co_return co_await ctx.broker().queues().admin().Run(std::move(work), ClaimOf(ctx));
 }
 
 }  // namespace gneiss::server

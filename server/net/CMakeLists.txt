@@ -12,6 +12,7 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/complaint_log.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/connection_counts.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/connection_login.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/handshake_step.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/listener.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/proxy_protocol.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/foreign_protocol.cc

@@ -14,9 +14,9 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include "protocol/frame.h"
-#include "server/base/loops/storage_pool.h"
 #include "server/net/connection_request.h"
 #include "server/net/dispatch/api_server.h"
+#include "server/net/dispatch/claim.h"
 #include "server/net/fragment_writer.h"
 
 // A request on its way through a connection:
@@ -70,6 +70,7 @@ Connection::Connection(asio::ip::tcp::socket socket, ConnectionInfo info, std::s
       idle_timer_(socket_.get_executor()),
       pinned_timer_(socket_.get_executor()) {
   if (sasl_ != nullptr) sasl_->set_current_settings(security.current_sasl);
+  info_.presence = std::make_shared<ClientPresence>(socket_.native_handle());
   LimitFrames();
 }
 
@@ -102,6 +103,7 @@ void Connection::Close(CloseReason reason) {
   if (tls_ != nullptr && is_secure_) tls_->SayFarewell();
   metrics_.connections_closed[static_cast<std::size_t>(reason)].Add();
   boost::system::error_code ignored;
+  info_.presence->Close();
   if (!is_stepping_) socket_.close(ignored);  // else when the other thread is done with it
   idle_timer_.cancel();
   pinned_timer_.cancel();
@@ -277,6 +279,8 @@ asio::awaitable<void> Connection::ServeRequest(std::shared_ptr<Connection> self,
   Status served;
   try {
     served = co_await request->Serve(out);
+  } catch (const WorkDropped&) {
+    self->Close(CloseReason::kPeer);
   } catch (const std::exception& e) {
     LOG(ERROR) << "a handler threw api=" << request->api().name << " what=" << e.what();
     served = Fail(Errc::kInternal, e.what());
@@ -409,7 +413,7 @@ asio::awaitable<void> Connection::LoadEvictedOutput(std::shared_ptr<Connection> 
   auto work = [evicted = std::move(evicted)] {
     return std::ranges::all_of(evicted, IsStillIntact);
   };
-  const bool is_intact = co_await self->services_.server.storage().Run(std::move(work));
+  const bool is_intact = co_await self->services_.server.queues().cpu().Run(std::move(work));
   if (!is_intact && !self->closed_) self->CloseAfterFailedWrite(LostPagesError().error());
 }
 
@@ -476,7 +480,7 @@ asio::awaitable<void> Connection::UnpinOutput(std::shared_ptr<Connection> self,
     return ChargedCopy(output, std::move(charge));
   };
   const std::optional<SharedBytes> copy =
-      co_await c.services_.server.storage().Run(std::move(work));
+      co_await c.services_.server.queues().cpu().Run(std::move(work));
   c.output_guarded_ = false;
   if (c.closed_) co_return;
   if (!copy) co_return c.CloseAfterFailedWrite(LostPagesError().error());

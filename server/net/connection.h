@@ -36,7 +36,6 @@
 
 namespace gneiss::server {
 
-class StoragePool;
 class WorkLoops;
 
 struct ConnectionLimits {
@@ -60,7 +59,6 @@ struct ConnectionServices {
   WorkLoops* work_loops = nullptr;  // null: large requests are served as small ones
   ScramAccounts scram_accounts{};
   std::chrono::milliseconds failed_login_delay{100};
-  StoragePool* handshakes = nullptr;  // null: upon the loops
   // While it is true, requests of clients wait, and those of other brokers do not.
   const std::atomic<bool>* serves_peers_only = nullptr;
   const PauseDetector* pause_detector = nullptr;  // after one all requests wait for a moment

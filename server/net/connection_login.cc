@@ -9,8 +9,9 @@
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
-#include "server/base/loops/storage_pool.h"
+#include "server/base/loops/work_queues.h"
 #include "server/net/connection.h"
+#include "server/net/handshake_step.h"
 #include "server/security/authentication_log.h"
 
 namespace gneiss::server {
@@ -48,10 +49,9 @@ asio::awaitable<void> Connection::ShakeHands(std::shared_ptr<Connection> self) {
 
 asio::awaitable<Status> Connection::Step(std::shared_ptr<Connection> self) {
   Connection& c = *self;
-  if (c.services_.handshakes == nullptr) co_return c.tls_->Handshake();
   c.is_stepping_ = true;
-  auto work = [tls = c.tls_.get()] { return tls->Handshake(); };
-  Status done = co_await c.services_.handshakes->Run(std::move(work));
+  Status done = co_await StepHandshake(c.services_.server.queues().logins(), *c.tls_,
+                                       c.info_.listener, c.info_.presence);
   c.is_stepping_ = false;
   boost::system::error_code ignored;
   if (c.closed_) c.socket_.close(ignored);

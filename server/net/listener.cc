@@ -18,7 +18,6 @@
 #include "protocol/base/backoff.h"
 #include "server/base/address_text.h"
 #include "server/base/limits.h"
-#include "server/base/loops/storage_pool.h"
 #include "server/net/dispatch/api_server.h"
 #include "server/net/proxy_protocol.h"
 #include "server/quota/client_quotas.h"
@@ -212,11 +211,28 @@ asio::awaitable<void> Listener::RenewSecurity() {
   const bool look = now - security_checked_ >= limits::kCertificateCheckInterval;
   if (!options_.renew_security || (rereads_applied_ == rereads_requested_ && !look)) co_return;
   security_checked_ = now;
-  auto work = [this] {
-    RefreshSecurity();
+  // Changed settings hold from this connection on.
+  if (rereads_applied_ != rereads_requested_)
+    co_return co_await CheckFiles(shared_from_this(), nullptr);
+  // The files may be on a disk that hangs. Then the listener goes on with what it has.
+  if (!file_check_.expired()) co_return;
+  const auto timer = std::make_shared<asio::steady_timer>(co_await asio::this_coro::executor,
+                                                          limits::kCertificateCheckInterval);
+  file_check_ = timer;
+  Supervise(services_.tasks, timer->get_executor(), "security files",
+            CheckFiles(shared_from_this(), timer));
+  co_await timer->async_wait(asio::as_tuple(asio::use_awaitable));
+}
+
+asio::awaitable<void> Listener::CheckFiles(std::shared_ptr<Listener> self,
+                                           std::shared_ptr<asio::steady_timer> waiter) {
+  auto work = [&self] {
+    self->RefreshSecurity();
     return true;
   };
-  co_await services_.storage().Run(std::move(work));
+  const Claim claim{"listener=" + self->options_.listen.name};
+  co_await self->services_.security_files.Run(std::move(work), claim);
+  if (waiter != nullptr) waiter->cancel();
 }
 
 void Listener::RefreshSecurity() {

@@ -18,6 +18,7 @@
 #include "protocol/base/result.h"
 #include "server/base/address_range.h"
 #include "server/base/loops/event_loop.h"
+#include "server/base/loops/work_queue.h"
 #include "server/config/broker_config.h"
 #include "server/net/connection.h"
 #include "server/net/connection_counts.h"
@@ -70,7 +71,7 @@ struct ListenerServices {
   Clock& clock;
   LiveTasks& tasks;
   ComplaintLog& complaints;
-  std::function<StoragePool&()> storage;
+  WorkQueue& security_files;
   std::function<ClientQuotas&()> quotas{};  // may be none
   std::function<void(AcceptedConnection, LoopWithConnections&)> serve;
 };
@@ -134,6 +135,8 @@ class Listener : public std::enable_shared_from_this<Listener> {
   asio::awaitable<void> AwaitRoom();
   // Takes over what has changed. What cannot be read is passed over, with a line in the log.
   asio::awaitable<void> RenewSecurity();
+  static asio::awaitable<void> CheckFiles(std::shared_ptr<Listener> self,
+                                          std::shared_ptr<asio::steady_timer> waiter);
   void Welcome(asio::ip::tcp::socket socket, LoopWithConnections& target);
   static asio::awaitable<void> ReadProxyHeader(std::shared_ptr<Listener> self,
                                                asio::ip::tcp::socket socket,
@@ -168,7 +171,8 @@ class Listener : public std::enable_shared_from_this<Listener> {
   Mutex renewal_mutex_;  // held while files are read, so never by a loop
   mutable Mutex security_mutex_;
   ListenerSecurity security_ GUARDED_BY(security_mutex_);
-  TimePoint security_checked_{};  // when its files were last looked at
+  TimePoint security_checked_{};          // when its files were last looked at
+  std::weak_ptr<const void> file_check_;  // expired unless one is under way
 };
 
 }  // namespace gneiss::server

@@ -6,6 +6,7 @@
 
 #include <glog/logging.h>
 #include <boost/asio/post.hpp>
+#include "server/base/loops/work_queues.h"
 #include "server/net/dispatch/api_server.h"
 
 namespace gneiss::server {
@@ -25,7 +26,7 @@ ListenerServices ServicesOfListener(const ConnectionServices& services) {
   return {.clock = services.clock,
           .tasks = services.tasks,
           .complaints = services.complaints,
-          .storage = std::bind_front(&ApiServer::storage, &services.server),
+          .security_files = services.server.queues().security_files(),
           .quotas = std::bind_front(&ApiServer::quotas, &services.server),
           .serve = serve};
 }

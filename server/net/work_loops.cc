@@ -2,7 +2,7 @@
 #include "server/net/work_loops.h"
 
 #include <algorithm>
-#include <atomic>
+#include <deque>
 #include <exception>
 #include <functional>
 #include <string>
@@ -15,6 +15,7 @@
 #include "server/base/loops/event_loop.h"
 #include "server/net/counters/loop_metrics.h"
 #include "server/net/detached_request.h"
+#include "server/net/dispatch/claim.h"
 
 namespace gneiss::server {
 
@@ -24,12 +25,85 @@ struct WorkLoops::Worker {
 
   LoopMetrics metrics;
   EventLoop loop;
-  // Requests that wait for the thread, or keep it. Those that wait for something else are not
-  // counted: parked fetches are no work.
-  std::atomic<int> load = 0;
+  static inline thread_local Worker* current = nullptr;  // while it starts a request
+};
+
+// Loops that share a queue. A loop takes one request at a time, and the next when that has ended or
+// waits for something: parked fetches are no work.
+class WorkLoops::Group {
+ public:
+  explicit Group(FairQueue::Options options) : queue_(std::move(options)) {}
+
+  void Add(Worker& worker) {
+    const MutexLock lock(mutex_);
+    idle_.push_back(&worker);
+    ++loops_;
+  }
+
+  void Submit(FairQueue::Job job) {
+    FairQueue::Dropped dropped;
+    {
+      const MutexLock lock(mutex_);
+      queue_.Push(std::move(job), Clock::System().Now(), dropped);
+      if (!idle_.empty()) {
+        Schedule(*idle_.front());
+        idle_.pop_front();
+      }
+    }
+    dropped.Report();
+  }
+
+  QueueStats Stats() const {
+    const MutexLock lock(mutex_);
+    QueueStats stats = queue_.Stats(Clock::System().Now());
+    stats.threads_max = loops_;
+    return stats;
+  }
+
+ private:
+  void Schedule(Worker& worker) {
+    asio::post(worker.loop.context(), [this, &worker] { RunNext(worker); });
+  }
+
+  void RunNext(Worker& worker) {
+    const TimePoint began = Clock::System().Now();
+    FairQueue::Dropped dropped;
+    std::optional<FairQueue::Job> job;
+    {
+      const MutexLock lock(mutex_);
+      job = queue_.Pop(began, dropped);
+    }
+    dropped.Report();
+    Worker::current = &worker;
+    if (job) job->run(/*is_dropped=*/false);
+    const MutexLock lock(mutex_);
+    if (job) queue_.Finish(job->claim.lane, Clock::System().Now() - began);
+    if (queue_.waiting() > 0) return Schedule(worker);
+    idle_.push_back(&worker);
+  }
+
+  mutable Mutex mutex_;
+  FairQueue queue_ GUARDED_BY(mutex_);
+  std::deque<Worker*> idle_ GUARDED_BY(mutex_);
+  std::size_t loops_ GUARDED_BY(mutex_) = 0;
 };
 
 namespace {
+
+// Kafka carries out the others even if their client leaves.
+bool OnlyReads(const ServedApi& api) {
+  const std::string_view name = api.name;
+  return name.contains("Describe") || name.starts_with("List") || api.key == ApiKey::kMetadata ||
+         api.key == ApiKey::kFetch || api.key == ApiKey::kOffsetFetch ||
+         api.key == ApiKey::kFindCoordinator || api.key == ApiKey::kOffsetForLeaderEpoch;
+}
+
+// Carries the connection's end to a request that may not have its work loop yet.
+struct CloseRelay {
+  Mutex mutex;
+  bool is_closed GUARDED_BY(mutex) = false;
+  std::shared_ptr<DetachedRequest> request GUARDED_BY(mutex);
+};
 
 // How a handler has ended.
 struct HandlerEnd {
@@ -52,10 +126,19 @@ asio::awaitable<void> RunHandler(std::shared_ptr<DetachedRequest> request, wire:
 
 }  // namespace
 
-WorkLoops::WorkLoops(LiveTasks& tasks, std::span<const ServedApi> apis) : tasks_(tasks) {
-  for (int i = 0; i < limits::kWorkLoops; ++i) {
-    workers_.push_back(std::make_unique<Worker>("work-" + std::to_string(i), apis));
-  }
+WorkLoops::WorkLoops(LiveTasks& tasks, std::span<const ServedApi> apis, const Options& options)
+    : tasks_(tasks) {
+  const auto make_group = [&](const char* name, std::size_t loops) {
+    auto group = std::make_unique<Group>(FairQueue::Options{name, options.owner});
+    for (std::size_t i = 0; i < loops; ++i) {
+      workers_.push_back(std::make_unique<Worker>("work-" + std::to_string(workers_.size()), apis));
+      group->Add(*workers_.back());
+    }
+    return group;
+  };
+  largest_ = make_group("largest_request", 1);
+  ordinary_ = make_group("large_request", options.loops);
+  if (options.serves_replicas) replicas_ = make_group("replica_request", (options.loops + 3) / 4);
 }
 
 WorkLoops::~WorkLoops() = default;
@@ -74,31 +157,45 @@ std::vector<const LoopMetrics*> WorkLoops::metrics() const {
   return metrics;
 }
 
-WorkLoops::Worker& WorkLoops::WorkerFor(const RequestContext& request) {
-  if (request.frame_bytes() > limits::kLargestFrameBytes) return *workers_.front();
-  const auto least = std::min_element(
-      workers_.begin() + 1, workers_.end(),
-      [](const auto& left, const auto& right) { return left->load.load() < right->load.load(); });
-  return **least;
+void WorkLoops::AddStatsTo(std::vector<QueueStats>& stats) const {
+  for (const Group* const group : {ordinary_.get(), largest_.get(), replicas_.get()}) {
+    if (group != nullptr) stats.push_back(group->Stats());
+  }
+}
+
+WorkLoops::Group& WorkLoops::GroupFor(const RequestContext& request) {
+  if (replicas_ != nullptr && request.connection().is_replica) return *replicas_;
+  return request.frame_bytes() > limits::kLargestFrameBytes ? *largest_ : *ordinary_;
 }
 
 asio::awaitable<WorkLoops::Outcome> WorkLoops::Serve(RequestContext& request, const ServedApi& api,
                                                      wire::Reader in, wire::Writer& out) {
-  Worker& worker = WorkerFor(request);
-  const auto detached =
-      std::make_shared<DetachedRequest>(request, api, worker.loop.executor(), worker.metrics);
-  auto start = [this, &worker, detached, in = std::move(in), &out](auto done) mutable {
-    ++worker.load;
-    asio::post(worker.loop.context(), [this, &worker, detached, in = std::move(in), &out,
-                                       done = HandlerDone(std::move(done))]() mutable {
+  CloseRelay closing;
+  auto start = [&](auto done) {
+    auto run = [&, done = HandlerDone(std::move(done))](bool is_dropped) mutable {
+      if (is_dropped)
+        return done({.outcome = {}, .thrown = std::make_exception_ptr(WorkDropped())});
+      Worker& worker = *Worker::current;
+      const auto detached =
+          std::make_shared<DetachedRequest>(request, api, worker.loop.executor(), worker.metrics);
+      {
+        const MutexLock lock(closing.mutex);
+        closing.request = detached;
+        if (closing.is_closed) detached->Close();
+      }
       detached->NoteStart();
       Supervise(tasks_, worker.loop.executor(), "large request",
                 RunHandler(detached, std::move(in), out, std::move(done)));
       detached->NoteSuspension();  // or its end
-      --worker.load;
-    });
+    };
+    GroupFor(request).Submit(
+        {OnlyReads(api) ? ClaimOf(request) : KeptClaimOf(request), std::move(run)});
   };
-  request.OnClose([detached] { detached->Close(); });
+  request.OnClose([&closing] {
+    const MutexLock lock(closing.mutex);
+    closing.is_closed = true;
+    if (closing.request != nullptr) closing.request->Close();
+  });
   HandlerEnd end = co_await AwaitCallback<HandlerEnd>(std::move(start));
   request.OnClose({});
   if (end.thrown) std::rethrow_exception(end.thrown);

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <memory>
 #include <span>
+#include <string>
 #include <vector>
 
 #include <boost/asio/awaitable.hpp>
@@ -11,6 +12,7 @@
 #include "protocol/base/result.h"
 #include "protocol/wire/reader.h"
 #include "protocol/wire/writer.h"
+#include "server/base/loops/fair_queue.h"
 #include "server/base/loops/live_tasks.h"
 #include "server/net/dispatch/api_table.h"
 
@@ -22,13 +24,20 @@ class LoopMetrics;
 // large ones, and small ones that ask for much. The handler is the same, and runs there whole, from
 // decoding to encoding; its connection waits, so that the answer comes in its turn.
 //
-// The largest requests share the first thread: they hold up only each other, and the memory that
-// one takes, many times its size, is taken once. The others go to the thread with the least to do.
+// The largest requests share one thread: they hold up only each other, and the memory that one
+// takes, many times its size, is taken once. Followers have loops of their own. Each of the three
+// groups takes its requests from a FairQueue.
 // Threads: Start, Stop and the destructor the owner's; Serve any event loop; the rest any.
 class WorkLoops {
  public:
+  struct Options {
+    std::size_t loops = 3;  // for clients' requests but the largest
+    bool serves_replicas = false;
+    std::string owner{};  // of the queues
+  };
+
   // `tasks` outlives the loops. `apis` are those that will be served.
-  WorkLoops(LiveTasks& tasks, std::span<const ServedApi> apis);
+  WorkLoops(LiveTasks& tasks, std::span<const ServedApi> apis, const Options& options);
   ~WorkLoops();
 
   void Start();
@@ -39,18 +48,22 @@ class WorkLoops {
     Status status;
     std::chrono::nanoseconds stretch{0};  // for which the handler has kept its thread at once
   };
-  // Calls `api.serve` upon a work loop. What the handler throws is thrown here.
+  // Calls `api.serve` upon a work loop. What the handler throws is thrown here, and
+  // WorkDropped if a request that only reads has lost its client.
   boost::asio::awaitable<Outcome> Serve(RequestContext& request, const ServedApi& api,
                                         wire::Reader in, wire::Writer& out);
 
   // What is counted there: errors of answers, and fetches that wait.
   std::vector<const LoopMetrics*> metrics() const;
+  void AddStatsTo(std::vector<QueueStats>& stats) const;
 
  private:
   struct Worker;
-  Worker& WorkerFor(const RequestContext& request);
+  class Group;
+  Group& GroupFor(const RequestContext& request);
 
   LiveTasks& tasks_;
+  std::unique_ptr<Group> ordinary_, largest_, replicas_;  // the last may be null
   std::vector<std::unique_ptr<Worker>> workers_;
 };
 

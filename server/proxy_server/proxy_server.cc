@@ -12,6 +12,7 @@
 #include <boost/asio/post.hpp>
 
 #include "server/admin/metrics/process_metrics.h"
+#include "server/admin/metrics/queue_metrics.h"
 #include "server/admin/metrics/request_metrics.h"
 #include "server/base/read_file.h"
 #include "server/base/text.h"
@@ -85,13 +86,12 @@ ProxyServer::ProxyServer(ProxyOptions options, ProxyConfig config)
     : settings_(std::move(options.config)),
       config_(std::move(config)),
       counts_(ProxyQuotasOf(settings_)),
-      handshakes_(std::max<std::size_t>(2, EventLoops(settings_, options.event_loops))),
       nodes_(NodeParts(!options.http_address.empty())),
       services_{.config = config_,
                 .nodes = nodes_,
                 .tasks = tasks_,
                 .complaints = complaints_,
-                .handshakes = handshakes_,
+                .logins = queues_.logins(),
                 .limits = LimitsOf(settings_),
                 .accounts = AccountsOf(settings_),
                 .failed_login_delay = settings_.failed_login_delay},
@@ -211,7 +211,7 @@ Result<std::shared_ptr<Listener>> ProxyServer::Bind(ListenerOptions options, Nod
                         {.clock = Clock::System(),
                          .tasks = tasks_,
                          .complaints = complaints_,
-                         .storage = [this]() -> StoragePool& { return handshakes_; },
+                         .security_files = queues_.security_files(),
                          .serve = serve});
 }
 
@@ -246,6 +246,7 @@ std::string ProxyServer::MetricsText() const {
   MetricFamilies out;
   AddProcessMetrics(out);
   AddRequestMetrics(loops, {}, out);
+  AddQueueMetrics(queues_.Stats(), out);
   AddSecurityMetrics(admin_.Tls(), out);
   out.Gauge("gneiss_proxy_upstream_up", "1 if a broker responded to the last check.")
       .Add({}, nodes_.health() ? 1.0 : 0.0);

@@ -55,7 +55,7 @@ class ProxyServer {
   std::unique_ptr<RequestLog> log_;
   FaultRules faults_;
   std::vector<std::unique_ptr<RelayLoop>> loops_;
-  StoragePool handshakes_;
+  WorkQueues queues_;
   std::vector<std::unique_ptr<NodeListeners>> listeners_;
   UpstreamNodes nodes_;
   RelayServices services_;

@@ -11,7 +11,6 @@
 #include <utility>
 
 #include <glog/logging.h>
-#include <poll.h>
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
@@ -19,6 +18,7 @@
 #include "protocol/messages/api_versions.h"
 #include "server/base/loops/await_callback.h"
 #include "server/base/text.h"
+#include "server/net/handshake_step.h"
 #include "server/proxy_server/own_responses.h"
 #include "server/proxy_server/relay_connection.h"
 #include "server/security/authentication_log.h"
@@ -40,18 +40,12 @@ std::size_t WholeFrameBytes(std::span<const std::byte> in) {
 asio::awaitable<Status> RelayConnection::HandshakeTls() {
   using Wait = RelaySocket::Descriptor;
   TlsStream& tls = *client_.accepted_tls();
+  const auto presence = std::make_shared<ClientPresence>(client_.descriptor().native_handle());
   Status done = Fail(Errc::kWouldBlock, "");
   while (!done && done.error().code == Errc::kWouldBlock && !is_closed_) {
     co_await client_.descriptor().async_wait(tls.wants_write() ? Wait::wait_write : Wait::wait_read,
                                              asio::as_tuple(asio::use_awaitable));
-    auto step = [&tls, socket = client_.descriptor().native_handle(),
-                 queued_at = Clock::System().Now()]() -> Status {
-      pollfd closed{socket, POLLRDHUP, 0};
-      if (Clock::System().Now() - queued_at > std::chrono::seconds(1) && ::poll(&closed, 1, 0) > 0)
-        return Fail(Errc::kShuttingDown, "closed");
-      return tls.Handshake();
-    };
-    done = co_await services_.handshakes.Run(step);
+    done = co_await StepHandshake(services_.logins, tls, listener_name_, presence);
   }
   if (done) done = CheckCertificate(tls);
   if (!done && done.error().code == Errc::kMalformed) {
@@ -208,7 +202,8 @@ asio::awaitable<Status> RelayConnection::RespondItself() {
   auto respond = [body = AsBytes(request).subspan(protocol::kFrameSizeBytes), sasl = sasl_.get()] {
     return Respond(body, sasl);
   };
-  GNEISS_CO_ASSIGN_OR_RETURN(OwnResponse response, co_await services_.handshakes.Run(respond));
+  const Claim claim{.lane = "listener=" + listener_name_, .is_continuation = true};
+  GNEISS_CO_ASSIGN_OR_RETURN(OwnResponse response, co_await services_.logins.Run(respond, claim));
   if (!response.refusal.empty()) {
     co_await Pause(services_.failed_login_delay);
   } else if (sasl_ != nullptr && !sasl_->is_unknown()) {

@@ -16,7 +16,7 @@
 
 #include "server/base/loops/live_tasks.h"
 #include "server/base/loops/loop_event.h"
-#include "server/base/loops/storage_pool.h"
+#include "server/base/loops/work_queues.h"
 #include "server/net/listener.h"
 #include "server/proxy_server/fault_rules.h"
 #include "server/proxy_server/node_listeners.h"
@@ -48,7 +48,7 @@ struct RelayServices {
   UpstreamNodes& nodes;
   LiveTasks& tasks;
   ComplaintLog& complaints;
-  StoragePool& handshakes;
+  WorkQueue& logins;
   ConnectionLimits limits;
   ScramAccounts accounts;
   std::chrono::milliseconds failed_login_delay;

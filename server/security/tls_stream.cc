@@ -116,6 +116,8 @@ Status TlsStream::Handshake() {
   return done && !flushed ? flushed : done;
 }
 
+bool TlsStream::has_responded() const { return BIO_number_written(SSL_get_wbio(ssl_.get())) > 0; }
+
 std::optional<std::string> TlsStream::PeerName() const {
   const X509* const certificate = SSL_get0_peer_certificate(ssl_.get());
   if (certificate == nullptr) return std::nullopt;

@@ -31,6 +31,7 @@ class TlsStream {
   // Errors: kWouldBlock; kShuttingDown: the peer is gone; kMalformed: it did not come to terms,
   // with the reason for the log.
   Status Handshake();
+  bool has_responded() const;  // to the ClientHello
   bool wants_write() const { return !unsent_.empty(); }
   std::size_t unsent_bytes() const { return unsent_.size() - sent_; }
   // The host that the client has asked for by SNI, or "".

@@ -27,7 +27,7 @@
 namespace gneiss::server {
 
 class DeadLetterWriter;
-class StoragePool;
+class WorkQueues;
 
 struct SharePartitionStats {
   std::string group;
@@ -65,7 +65,7 @@ class SharePartitionLeader : public std::enable_shared_from_this<SharePartitionL
     Clock& clock;
     SharePersister& persister;
     DeadLetterWriter& dead_letters;
-    StoragePool& storage;
+    WorkQueues& queues;
     boost::asio::any_io_executor loop;
     // Null if the partition is no longer a cache or mirror, or there is no upstream.
     std::function<CopySource*(const Partition&)> source_of{};
@@ -116,6 +116,7 @@ class SharePartitionLeader : public std::enable_shared_from_this<SharePartitionL
 
   void Submit(ShareStateOperation operation, ShareState state, StateHandler handler)
       EXCLUDES(mutex_);
+  void PostRead(std::move_only_function<void()> work) const;
   void OnStateRead(ShareStateResult result) EXCLUDES(mutex_);
   void CheckAgainstLog(ShareState stored, LeaderEpoch log_epoch, engine::ReadTier tier)
       EXCLUDES(mutex_);

@@ -9,7 +9,7 @@
 
 #include "engine/testing/manual_clock.h"
 #include "protocol/records/batch_builder.h"
-#include "server/base/loops/storage_pool.h"
+#include "server/base/loops/work_queues.h"
 #include "server/share/dead_letters/dead_letter_writer.h"
 #include "server/testing/memory_partition_log.h"
 
@@ -85,8 +85,8 @@ class SharePartitionLeaderTest : public ::testing::Test {
   boost::asio::io_context loop_;
   ManualPersister persister_;
   ManualDeadLetters dead_letters_;
-  StoragePool storage_{1};
-  SharePartitionLeader::Services services_{clock_, persister_, dead_letters_, storage_,
+  WorkQueues queues_{{"data"}};
+  SharePartitionLeader::Services services_{clock_, persister_, dead_letters_, queues_,
                                            loop_.get_executor()};
   std::shared_ptr<testing::MemoryPartitionLog> log_ =
       std::make_shared<testing::MemoryPartitionLog>(TopicPartition{"t", PartitionId(0)});
@@ -98,7 +98,7 @@ TEST_F(SharePartitionLeaderTest, LatestIsDurableBeforeTheFirstDelivery) {
   log_->Put(2);
   Load(-1);
   log_->Put(3);
-  storage_.Join();
+  queues_.Join();
   EXPECT_EQ(Fetch().acquired, Ranges());
   EXPECT_EQ(persister_.Complete().start_offset, 2);
   EXPECT_EQ(Fetch().acquired, (Ranges{{2, 4, 1}}));

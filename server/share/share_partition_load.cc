@@ -9,7 +9,7 @@
 
 #include "engine/api/log_gaps.h"
 #include "server/base/burst_log.h"
-#include "server/base/loops/storage_pool.h"
+#include "server/base/loops/work_queues.h"
 #include "server/coordinator/share/state/state_merge.h"
 #include "server/share/share_partition_leader.h"
 
@@ -36,6 +36,11 @@ ErrorCode FetchErrorOfLoad(ErrorCode error) {
 
 }  // namespace
 
+void SharePartitionLeader::PostRead(std::move_only_function<void()> work) const {
+  services_.queues.log_dir(partition_->log->log_dir_index())
+      .reads.Post(std::move(work), {"share groups"});
+}
+
 void SharePartitionLeader::Load() {
   Submit(ShareStateOperation::kRead, {.leader_epoch = partition_->leader_epoch.value()},
          [](SharePartitionLeader& self, ShareStateResult result) {
@@ -55,8 +60,9 @@ void SharePartitionLeader::OnStateRead(ShareStateResult result) {
   }
   const MutexLock lock(mutex_);
   if (close_error_ != ErrorCode::kNone) return;
-  services_.storage.Post([self = shared_from_this(), stored = std::move(result.state),
-                          config = config_] { self->InheritStartOffset(stored, config); });
+  PostRead([self = shared_from_this(), stored = std::move(result.state), config = config_] {
+    self->InheritStartOffset(stored, config);
+  });
 }
 
 // Drops the state of offsets that the log has lost since `log_epoch`, and may have assigned again.
@@ -82,7 +88,7 @@ void SharePartitionLeader::CheckAgainstLog(ShareState stored, LeaderEpoch log_ep
   if (!end) {
     const MutexLock lock(mutex_);
     if (close_error_ != ErrorCode::kNone) return;
-    return services_.storage.Post([self = shared_from_this(), stored, log_epoch] {
+    return PostRead([self = shared_from_this(), stored, log_epoch] {
       self->CheckAgainstLog(stored, log_epoch, engine::ReadTier::kAll);
     });
   }
@@ -121,7 +127,7 @@ void SharePartitionLeader::InheritStartOffset(const ShareState& stored,
       return self->FinishLoad(ErrorCode::kLeaderNotAvailable, stored);
     const MutexLock lock(self->mutex_);
     if (self->close_error_ != ErrorCode::kNone) return;
-    self->services_.storage.Post([self, stored, config] { self->FindStartOffset(stored, config); });
+    self->PostRead([self, stored, config] { self->FindStartOffset(stored, config); });
   };
   source->FindShareStart(partition_, group_, finish);
 }

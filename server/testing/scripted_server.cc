@@ -14,7 +14,7 @@
 
 #include "protocol/base/big_endian.h"
 #include "protocol/base/mutex.h"
-#include "server/base/loops/storage_pool.h"
+#include "server/base/loops/work_queues.h"
 #include "server/net/dispatch/broker.h"
 
 namespace gneiss::server::testing {
@@ -72,7 +72,7 @@ class ScriptBroker final : public Broker {
   FetchSessionCache& fetch_sessions() const override { return Absent<FetchSessionCache>(); }
   ProducerIdAllocator& producer_ids() const override { return Absent<ProducerIdAllocator>(); }
   ClientTelemetry& telemetry() const override { return Absent<ClientTelemetry>(); }
-  StoragePool& storage() const override { return storage_; }
+  WorkQueues& queues() const override { return queues_; }
   TransactionMarkers& transaction_markers() const override { return Absent<TransactionMarkers>(); }
   ShareCoordinator& share_coordinator() const override { return Absent<ShareCoordinator>(); }
   SharePartitionManager& share_partitions() const override {
@@ -90,7 +90,7 @@ class ScriptBroker final : public Broker {
 
   void* script_;
   mutable ClientQuotas quotas_;
-  mutable StoragePool storage_{1};
+  mutable WorkQueues queues_{{"data"}};
 };
 
 template <class Script>
@@ -236,7 +236,7 @@ ScriptedServer::ScriptedServer(ScriptedOptions options)
       broker_(std::make_unique<ScriptBroker>(script_.get(), *options.clock)),
       complaints_(Clock::System()),
       loop_("loop", kApis<Script>),
-      work_loops_(tasks_, kApis<Script>),
+      work_loops_(tasks_, kApis<Script>, {}),
       counts_(options.quotas),
       services_{.server = *broker_,
                 .clock = *options.clock,
@@ -279,7 +279,7 @@ bool ScriptedServer::Stop() {
   asio::post(loop_.loop.context(), [this] { loop_.connections.CloseAll(); });
   const bool clean = tasks_.WaitForNone(kPatience);
   work_loops_.Stop();
-  broker_->storage().Join();
+  broker_->queues().Join();
   loop_.loop.Stop();
   return clean;
 }

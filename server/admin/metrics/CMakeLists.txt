@@ -8,6 +8,7 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/metric_families.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/partition_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/process_metrics.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/queue_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/replication_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/request_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/security_metrics.cc

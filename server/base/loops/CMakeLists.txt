@@ -2,7 +2,11 @@
 target_sources(gneiss_server PRIVATE
   await_callback.cc
   block_on.cc
+  client_presence.cc
+  fair_queue.cc
   loop_standby.cc
+  work_queue.cc
+  work_queues.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/commit_relay.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/event_loop.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/live_tasks.cc
@@ -13,5 +17,5 @@ target_compile_definitions(gneiss_asio PUBLIC ${GNEISS_ASIO_DEFINITIONS})
 target_link_libraries(gneiss_server PUBLIC gneiss_asio)
 
 gneiss_test(loops_test
-  SOURCES commit_relay_test.cc pause_detector_test.cc storage_pool_test.cc
+  SOURCES commit_relay_test.cc fair_queue_test.cc pause_detector_test.cc work_queue_test.cc
   DEPS gneiss_server)

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "engine/api/partition_log.h"
-#include "server/base/loops/storage_pool.h"
+#include "server/base/loops/work_queues.h"
 #include "server/config/group_config.h"
 #include "server/coordinator/group/common/group_memory.h"
 #include "server/coordinator/group/image_topics.h"
@@ -103,7 +103,7 @@ GroupCoordinator::GroupCoordinator(const Parts& parts)
                          .clock = parts.clock,
                          .metadata = parts.metadata,
                          .partitions = parts.partitions,
-                         .storage = parts.storage,
+                         .queues = parts.queues,
                          .timers = parts.timers,
                          .make_shard = std::bind_front(&GroupCoordinator::MakeShard, this),
                          .make_loader = std::bind_front(GroupLoader, std::cref(parts.metadata)),
@@ -138,8 +138,10 @@ std::shared_ptr<GroupShard> GroupCoordinator::MakeShard(
   ConsumerGroupSources sources{
       .topics = [&metadata = parts_.metadata] { return MakeGroupTopics(metadata.image()); },
       .settings = [this](const std::string& group) { return ConsumerSettings(group); },
-      .post = [&storage =
-                   parts_.storage](std::function<void()> work) { storage.Post(std::move(work)); }};
+      .post =
+          [&queue = parts_.queues.cpu()](std::function<void()> work) {
+            queue.Post(std::move(work), {"consumer groups"});
+          }};
   auto shard = std::make_shared<GroupShard>(settings_, std::move(find_partition),
                                             std::move(sources), parts_.clock);
   shard->AddType<StreamsGroupType>(StreamsGroupSources{

@@ -25,7 +25,7 @@ class CoordinatorRuntime;
 class MetadataSource;
 class PartitionTable;
 class SharePersister;
-class StoragePool;
+class WorkQueues;
 struct StreamsGroupDescription;
 struct StreamsHeartbeatRequest;
 struct StreamsHeartbeatResult;
@@ -47,7 +47,7 @@ class GroupCoordinator {
     Clock& clock;
     MetadataSource& metadata;
     PartitionTable& partitions;  // follows the metadata before the coordinator does
-    StoragePool& storage;
+    WorkQueues& queues;
     boost::asio::any_io_executor timers;  // the loop that its timers run on
     SharePersister& share_persister;
     std::function<void()> shed_load{};  // see CoordinatorRuntime

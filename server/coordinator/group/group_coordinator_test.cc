@@ -24,7 +24,7 @@
 #include "protocol/records/batch_builder.h"
 #include "protocol/records/control_record.h"
 #include "protocol/records/validate.h"
-#include "server/base/loops/storage_pool.h"
+#include "server/base/loops/work_queues.h"
 #include "server/coordinator/group/records/group_records.h"
 #include "server/coordinator/group/testing/held_share_persister.h"
 #include "server/replica/partitions/partition_table.h"
@@ -197,13 +197,13 @@ TEST(GroupCoordinatorTest, AMarkerThatComesWhileABrokerTakesOverCounts) {
   metadata.AddTopic("orders", {1});
   metadata.AddTopic(kOffsetsTopic, {1, 1});
   OffsetsTopicHere partitions;
-  StoragePool storage(1);
+  WorkQueues queues({"data"});
   HeldSharePersister persister;
   GroupCoordinator coordinator({.config = config,
                                 .clock = Clock::System(),
                                 .metadata = metadata,
                                 .partitions = partitions,
-                                .storage = storage,
+                                .queues = queues,
                                 .timers = loop.get_executor(),
                                 .share_persister = persister});
 
@@ -226,7 +226,7 @@ TEST(GroupCoordinatorTest, AMarkerThatComesWhileABrokerTakesOverCounts) {
   reader.wants_stable = true;
   const FetchedOffsets fetched = coordinator.FetchOffsets(group, {orders}, reader);
   coordinator.Stop();
-  storage.Join();
+  queues.Join();
   ASSERT_EQ(fetched.offsets.size(), 1U);
   EXPECT_FALSE(fetched.offsets[0].is_unstable);
   ASSERT_TRUE(fetched.offsets[0].offset.has_value());

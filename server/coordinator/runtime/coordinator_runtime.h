@@ -18,7 +18,7 @@
 
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
-#include "server/base/loops/storage_pool.h"
+#include "server/base/loops/work_queues.h"
 #include "server/coordinator/runtime/coordinator_log.h"
 #include "server/coordinator/runtime/deferred_loads.h"
 #include "server/coordinator/runtime/java_string.h"
@@ -59,7 +59,7 @@ class CoordinatorRuntime {
     Clock& clock;
     MetadataSource& metadata;
     PartitionTable& partitions;  // subscribes to the metadata before the runtime does
-    StoragePool& storage;
+    WorkQueues& queues;
     boost::asio::any_io_executor timers;
     std::function<ShardPtr(FindPartition)> make_shard;
     std::function<Loader(ShardPtr)> make_loader;  // not called for an empty partition
@@ -140,8 +140,10 @@ class CoordinatorRuntime {
   const Parts parts_;
   CoordinatorPartitions counts_{parts_.kind};
   DeferredLoads deferred_;
-  LoopAlarm retry_{parts_.timers, [this] { parts_.storage.Post([this] { RetryLoads(); }); }};
-  LoopAlarm recheck_{parts_.timers, [this] { parts_.storage.Post([this] { LoadPostponed(); }); }};
+  LoopAlarm retry_{parts_.timers,
+                   [this] { parts_.queues.background().Post([this] { RetryLoads(); }); }};
+  LoopAlarm recheck_{parts_.timers,
+                     [this] { parts_.queues.background().Post([this] { LoadPostponed(); }); }};
   std::list<std::optional<LoopAlarm>> periodic_;  // a list, since each refers to itself
   mutable Mutex mutex_;
   TablePtr table_ GUARDED_BY(mutex_) = std::make_shared<const Table>();
@@ -167,7 +169,7 @@ void CoordinatorRuntime<Shard>::RunEvery(std::chrono::milliseconds interval,
                                          void (Shard::*task)()) {
   std::optional<LoopAlarm>& alarm = periodic_.emplace_back();
   alarm.emplace(parts_.timers, [this, &alarm, interval, task] {
-    parts_.storage.Post([shards = Shards(), task] {
+    parts_.queues.background().Post([shards = Shards(), task] {
       for (const ShardPtr& shard : shards) std::invoke(task, *shard);
     });
     const MutexLock lock(mutex_);
@@ -289,7 +291,10 @@ void CoordinatorRuntime<Shard>::Load(const Slot& slot) {
   auto job = [this, load] {
     if (!load.attempt() && deferred_.Add(load)) ScheduleRetry();
   };
-  WhenReplicated(*found->log, [&storage = parts_.storage, job] { storage.Post(job); });
+  WorkQueue& loads = parts_.queues.log_dir(found->log->log_dir_index()).coordinator_loads;
+  WhenReplicated(*found->log, [&loads, job, claim = Claim{std::string(parts_.topic)}] {
+    loads.Post(job, claim);
+  });
 }
 
 template <class Shard>

@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <future>
+#include <thread>
 
 #include <gtest/gtest.h>
 #include <boost/asio/io_context.hpp>
@@ -87,16 +88,17 @@ class CoordinatorRuntimeTest : public ::testing::Test {
     metadata_.Apply({change});
   }
   void DrainStorage() {
-    std::promise<void> drained;
-    const std::future<void> future = drained.get_future();
-    storage_.Post([done = std::move(drained)]() mutable { done.set_value(); });
-    future.wait();
+    for (WorkQueue* const queue : {&queues_.background(), &queues_.log_dir(0).coordinator_loads}) {
+      for (QueueStats stats = queue->Stats(); stats.waiting + stats.running > 0;
+           stats = queue->Stats())
+        std::this_thread::yield();
+    }
   }
 
   boost::asio::io_context loop_;
   testing::FakeMetadata metadata_;
   LeaderPartitions partitions_{metadata_};
-  StoragePool storage_{1};
+  WorkQueues queues_{{"data"}};
   std::vector<bool> published_at_load_;
   Runtime runtime_{Runtime::Parts{
       .topic = kStateTopic,
@@ -105,7 +107,7 @@ class CoordinatorRuntimeTest : public ::testing::Test {
       .clock = Clock::System(),
       .metadata = metadata_,
       .partitions = partitions_,
-      .storage = storage_,
+      .queues = queues_,
       .timers = loop_.get_executor(),
       .make_shard = MakeShard,
       .make_loader = [this](const Runtime::ShardPtr& shard) { return MakeLoader(shard); }}};

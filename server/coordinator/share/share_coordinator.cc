@@ -64,7 +64,7 @@ ShareCoordinator::ShareCoordinator(const Parts& parts)
                          .clock = parts.clock,
                          .metadata = parts.metadata,
                          .partitions = parts.partitions,
-                         .storage = parts.storage,
+                         .queues = parts.queues,
                          .timers = parts.timers,
                          .make_shard = std::bind_front(&ShareCoordinator::MakeShard, this),
                          .make_loader = MakeShareStateLoader,

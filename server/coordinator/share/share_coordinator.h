@@ -9,7 +9,7 @@
 
 #include "protocol/base/clock.h"
 #include "server/base/internal_topic_names.h"
-#include "server/base/loops/storage_pool.h"
+#include "server/base/loops/work_queues.h"
 #include "server/config/broker_config.h"
 #include "server/coordinator/share/state/share_persister.h"
 #include "server/metadata/metadata_source.h"
@@ -34,7 +34,7 @@ class ShareCoordinator final : public SharePersister {
     Clock& clock;
     MetadataSource& metadata;
     PartitionTable& partitions;
-    StoragePool& storage;
+    WorkQueues& queues;
     boost::asio::any_io_executor timers;
     std::function<void()> shed_load{};  // see CoordinatorRuntime
   };

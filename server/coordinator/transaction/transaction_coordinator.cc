@@ -10,7 +10,7 @@
 #include "engine/api/partition_log.h"
 #include "server/base/loops/await_callback.h"
 #include "server/base/loops/live_tasks.h"
-#include "server/base/loops/storage_pool.h"
+#include "server/base/loops/work_queues.h"
 #include "server/cluster/controller/features.h"
 #include "server/cluster/controller/producer_id_allocator.h"
 #include "server/coordinator/runtime/coordinator_runtime.h"
@@ -63,7 +63,7 @@ TransactionCoordinator::TransactionCoordinator(const Parts& parts)
                          .clock = parts.clock,
                          .metadata = parts.metadata,
                          .partitions = parts.partitions,
-                         .storage = parts.storage,
+                         .queues = parts.queues,
                          .timers = parts.loop,
                          .make_shard = std::bind_front(&TransactionCoordinator::MakeShard, this),
                          .make_loader = std::bind_front(&TransactionCoordinator::MakeLoader, this),

@@ -29,7 +29,7 @@ class LiveTasks;
 class MetadataSource;
 class PartitionTable;
 class ProducerIdAllocator;
-class StoragePool;
+class WorkQueues;
 class TransactionCalls;
 
 // TransactionCoordinator serves the transactions of producers, by both client protocols.
@@ -48,7 +48,7 @@ class TransactionCoordinator {
     PartitionTable& partitions;  // follows the metadata before the coordinator does
     TransactionMarkers& markers;
     ProducerIdAllocator& producer_ids;
-    StoragePool& storage;
+    WorkQueues& queues;
     LiveTasks& tasks;
     boost::asio::any_io_executor loop;   // for its timers and background tasks
     TransactionCalls* others = nullptr;  // coordinators at other brokers; null: there are none

@@ -10,7 +10,6 @@
 #include <boost/asio/awaitable.hpp>
 
 #include "server/base/burst_log.h"
-#include "server/base/loops/storage_pool.h"
 #include "server/base/text.h"
 #include "server/cluster/controller/alter_configs_plan.h"
 #include "server/config/config_change.h"
@@ -20,6 +19,7 @@
 #include "server/metadata/metadata_source.h"
 #include "server/metadata/remote_configs.h"
 #include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/claim.h"
 #include "server/net/dispatch/request_context.h"
 
 namespace gneiss::server {
@@ -54,7 +54,7 @@ boost::asio::awaitable<void> TakeInvalidBrokerChanges(ApiServer& server, Planner
     }
     return std::move(plan.response);
   };
-  Response checked = co_await broker.storage().Run(std::move(work));
+  Response checked = co_await broker.queues().admin().Run(std::move(work), Claim{"broker configs"});
   std::set<std::string> invalid;
   for (auto& result : checked.responses) {
     // The other codes are of rules that the controller applies.

@@ -10,10 +10,10 @@
 
 #include "server/cluster/controller/link_configs.h"
 #include "server/handlers/common/link_changes.h"
-#include "server/handlers/common/request_wakeup.h"
 #include "server/handlers/common/upstream_lookup.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/request_wakeup.h"
 #include "server/upstream/client/upstream_client.h"
 #include "server/upstream/topics/linked_topics.h"
 #include "server/upstream/unlinked_cache.h"

@@ -5,9 +5,9 @@
 
 #include "engine/api/commit_burst.h"
 #include "server/handlers/common/group_version.h"
-#include "server/handlers/common/request_wakeup.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/request_wakeup.h"
 #include "server/share/share_partition_manager.h"
 
 namespace gneiss::server {

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "server/base/isolation_level.h"
-#include "server/handlers/common/request_wakeup.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/request_wakeup.h"
 #include "server/upstream/client/upstream_client.h"
 #include "server/upstream/proxy/proxy.h"
 #include "server/upstream/unlinked_cache.h"

@@ -10,7 +10,7 @@ class Broker;
 class ClientQuotas;
 class Controller;
 class MetadataSource;
-class StoragePool;
+class WorkQueues;
 
 // ApiServer is what brokers and controllers have in common: all that connections need, and the
 // handlers of the APIs that both serve.
@@ -24,7 +24,7 @@ class ApiServer {
   virtual MetadataSource& metadata() const = 0;
   virtual Controller& controller() const = 0;
   virtual ClientQuotas& quotas() const = 0;
-  virtual StoragePool& storage() const = 0;
+  virtual WorkQueues& queues() const = 0;
   virtual Broker* AsBroker() { return nullptr; }  // null: it is a controller
 };
 

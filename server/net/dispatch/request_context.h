@@ -21,7 +21,10 @@
 
 namespace gneiss::server {
 
+class ClientPresence;
+class ColdReads;
 class LoopMetrics;
+class ResponseAccount;
 class SaslSession;
 
 using protocol::ApiKey;
@@ -41,7 +44,12 @@ struct ConnectionInfo {
   Endpoint advertised;               // where this client is told to find this broker
   std::string client_software_name;  // from ApiVersions v3+
   std::string client_software_version;
-  Uuid client_instance;  // the one that it pushes metrics for (KIP-714); zero: none yet
+  Uuid client_instance;     // the one that it pushes metrics for (KIP-714); zero: none yet
+  bool is_replica = false;  // it has fetched as a follower
+  // Both are null for a request from within the process.
+  std::shared_ptr<ClientPresence> presence{};
+  std::shared_ptr<ResponseAccount> response_account{};
+  std::shared_ptr<ColdReads> cold_reads{};  // null until a fetch needs a disk
 };
 
 enum class RequestOrigin {

@@ -6,7 +6,7 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include "server/base/loops/storage_pool.h"
+#include "server/base/loops/work_queue.h"
 #include "server/net/http/http_exchange.h"
 #include "server/net/http/http_server.h"
 #include "server/net/http/http_slots.h"
@@ -21,8 +21,8 @@ class HttpDispatcher {
   HttpDispatcher(const HttpServerOptions& options, HttpSlots& slots)
       : options_(options),
         slots_(slots),
-        threads_(options.handler_threads),
-        interactive_threads_(options.interactive_threads) {}
+        threads_({"http-handler"}, options.handler_threads),
+        interactive_threads_({"http-console"}, options.interactive_threads) {}
 
   // All requests of one connection.
   asio::awaitable<void> Serve(HttpStream& stream, HttpPeer peer);
@@ -46,8 +46,8 @@ class HttpDispatcher {
   const HttpServerOptions& options_;
   HttpSlots& slots_;
   std::atomic<bool> is_stopping_ = false;
-  StoragePool threads_;
-  StoragePool interactive_threads_;
+  WorkQueue threads_;
+  WorkQueue interactive_threads_;
 };
 
 }  // namespace gneiss::server

@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "protocol/base/clock.h"
-#include "server/base/loops/storage_pool.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/claim.h"
 #include "server/replica/fetch/feed_wait.h"
 #include "server/replica/fetch/fetch_session_cache.h"
 #include "server/replica/replication/replica_set.h"
@@ -53,7 +53,7 @@ asio::awaitable<FollowerRead> LookAtDue(RequestContext& ctx, std::vector<FetchTa
                               .follower = looker.replica.id});
   if (pass.Run(engine::ReadTier::kMemory) == FetchPass::Progress::kNeedsThread) {
     auto work = [&pass] { return pass.Run(engine::ReadTier::kAll); };
-    co_await ctx.broker().storage().Run(std::move(work));
+    co_await ctx.broker().queues().log_dir(0).reads.Run(std::move(work), ClaimOf(ctx));
   }
   look.answers = pass.TakeAnswers();
   co_return look;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/handlers/common/request_wakeup.h"
+#include "server/net/dispatch/request_wakeup.h"
 
 #include <utility>
 
