@@ -200,7 +200,7 @@ FOLDERS = {
     "server/replica/verify": "",
     "server/replica/disks":
         "replica/replication replica/partitions cluster/member config metadata engine/base "
-        "net/client/calls replica/health",
+        "net/client/calls replica/health base/loops",
     "server/replica/fetch":
         "replica/replication replica/partitions net/counters net/dispatch metadata base/loops "
         "<boost/asio>",

@@ -7,6 +7,7 @@
 #include "engine/base/rocks_status.h"
 #include "engine/format/format.h"
 #include "protocol/base/big_endian.h"
+#include "protocol/base/disk_wait.h"
 #include "protocol/records/record_batch.h"
 
 namespace gneiss::engine {
@@ -46,6 +47,7 @@ rocksdb::Iterator& BatchCursor::iterator() {
 }
 
 Status BatchCursor::Seek(Offset offset) {
+  const DiskWait wait;
   stored_.reset();
   if (segments_ != nullptr && offset >= segments_->front()->begin()) return EnterSegments(offset);
   const format::BatchKey key = format::EncodeBatchKey(offset);

@@ -8,6 +8,7 @@
 #include "engine/files/compressed_blocks.h"
 #include "engine/files/data_blocks.h"
 #include "engine/files/table_mappings.h"
+#include "protocol/base/disk_wait.h"
 #include "protocol/base/page_tables.h"
 #include "protocol/base/pages.h"
 
@@ -78,6 +79,7 @@ class DirectRead {
         Offer(reader.base_offset(), reader.last_offset(), reader.batch());
       } while (reader.NextBatch());
       if (!reader.FinishBlock()) return false;
+      progress_.Update(view_.bytes);
     }
     return !file->lost();
   }
@@ -109,6 +111,7 @@ class DirectRead {
       if (!is_done_ && !reader.is_at_restarts()) return false;
       position = entry->block.at + entry->block.bytes + sst::kTrailerBytes;
       ++i;
+      progress_.Update(view_.bytes);
     }
     return !table.mapping->lost();
   }
@@ -165,6 +168,7 @@ class DirectRead {
   const ReadLimits limits_;
   const bool uses_index_;
   ReadView view_;
+  ReadProgress progress_;
   Offset next_;
   bool is_done_ = false;
   bool may_be_compressed_ = false;

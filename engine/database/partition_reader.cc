@@ -11,6 +11,7 @@
 #include "engine/database/batch_cursor.h"
 #include "engine/format/format.h"
 #include "engine/rocks/batch_properties.h"
+#include "protocol/base/disk_wait.h"
 
 namespace gneiss::engine {
 namespace {
@@ -46,12 +47,14 @@ Result<FoundBatches> ReadBatches(std::shared_ptr<const Family> family, Offset fr
   GNEISS_RETURN_IF_ERROR(cursor->Seek(from));
   FoundBatches found{.view = {}, .end = from, .failure = {}};
   ReadView& view = found.view;
+  ReadProgress progress;
   while (cursor->valid() && cursor->base_offset() < limits.upper_bound) {
     const std::size_t size = cursor->bytes().size();
     const bool forced = limits.at_least_one_batch && view.batches.empty();
     if (view.bytes + size > limits.bytes_max && !forced) break;
     view.batches.push_back(cursor->Share());
     view.bytes += size;
+    progress.Update(view.bytes);
     found.end = cursor->last_offset() + 1;
     if (view.bytes >= limits.bytes_max) break;  // spares a step that may cost a block
     if (Status next = cursor->Next(); !next) {

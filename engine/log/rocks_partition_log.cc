@@ -20,6 +20,7 @@
 #include "engine/log/truncation.h"
 #include "engine/state/holes.h"
 #include "engine/state/read_fact.h"
+#include "protocol/base/disk_wait.h"
 #include "protocol/records/control_record.h"
 #include "protocol/records/record_iterator.h"
 
@@ -304,6 +305,7 @@ Result<ReadView> RocksPartitionLog::ReadStored(const ReadBounds& bounds, Offset 
     if (auto view = ReadDirectly(bounds.family, from, limits)) return std::move(*view);
     return Fail(Errc::kWouldBlock, "not in memory");
   }
+  const DiskWait wait;
   if (auto view = bounds.truncations ? ReadDirectly(bounds.family, from, limits) : std::nullopt) {
     const MutexLock lock(mutex_);
     if (CompletedTruncations() == bounds.truncations) return std::move(*view);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstddef>
+
 namespace gneiss {
 
 // DiskWait marks a stretch in which its thread may wait for a disk. Whoever owns the thread
@@ -39,6 +41,20 @@ class DiskWait {
   static void NoteProgress();
   // Whether this thread may do one write in a committer's place.
   static bool AdmitWrite();
+};
+
+// Calls DiskWait::NoteProgress for a read, rarely enough to cost nothing.
+class ReadProgress {
+ public:
+  void Update(std::size_t bytes_read) {
+    if (bytes_read - noted_ < kStepBytes) return;
+    noted_ = bytes_read;
+    DiskWait::NoteProgress();
+  }
+
+ private:
+  static constexpr std::size_t kStepBytes = std::size_t{256} << 10;
+  std::size_t noted_ = 0;
 };
 
 }  // namespace gneiss

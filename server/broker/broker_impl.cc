@@ -319,7 +319,7 @@ Status BrokerImpl::OpenPartitions() {
     partitions_ = PartitionTable::Open(*engine_, *metadata_, config_, &cluster_->replication());
     GNEISS_ASSIGN_OR_RETURN(group_move_, GroupMove::Begin(*engine_));
     cluster_->DropLeft(*engine_);
-    cluster_->Watch(*engine_, *partitions_);
+    cluster_->Watch(*engine_, queues_, *partitions_);
     return {};
   }
   partitions_ = OpenStandalonePartitions(*engine_, *local_, config_);
@@ -644,7 +644,8 @@ Readiness BrokerImpl::CheckReadiness() const {
     return {.ready = false, .text = "not ready\nthe data is being opened\n"};
   // Before anything that asks the stores.
   if (cluster_ != nullptr && cluster_->disks().stats().hung_log_dirs == config_.log_dirs.size())
-    return {.ready = false, .text = "not ready\na write or fsync hangs in each log directory\n"};
+    return {.ready = false,
+            .text = "not ready\na read, write or fsync hangs in each log directory\n"};
   Readiness readiness = ReadinessOf(*engine_, *groups_, *transactions_, connection_counts_);
   if (IsInRecovery(*metadata_->image())) readiness.text += std::string(kRecoveryNotice) + "\n";
   if (cluster_ == nullptr) return readiness;

@@ -186,8 +186,9 @@ void ClusterNode::DropLeft(engine::Engine& engine) {
   });
 }
 
-void ClusterNode::Watch(engine::Engine& engine, PartitionTable& partitions) {
-  disks_.Start(engine, partitions);
+void ClusterNode::Watch(engine::Engine& engine, const WorkQueues& queues,
+                        PartitionTable& partitions) {
+  disks_.Start(engine, queues, partitions);
   member_->Watch({.replica_of =
                       [this, &engine, &partitions](const TopicImage& topic, PartitionId id) {
                         return ReplicaOf(engine, partitions, topic, id);

@@ -79,7 +79,7 @@ class ClusterNode {
   bool lacks_most() const { return lacks_most_; }  // the metadata, of what is on the disks
   // The controllers hear in which log directories partitions lie, and which of these fail. Before
   // Start.
-  void Watch(engine::Engine& engine, PartitionTable& partitions);
+  void Watch(engine::Engine& engine, const WorkQueues& queues, PartitionTable& partitions);
 
   // Everybody follows the metadata by now, and clients are served: they may come.
   void Start();

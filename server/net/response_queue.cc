@@ -8,6 +8,7 @@
 #include <linux/sockios.h>
 #include <sys/ioctl.h>
 
+#include "protocol/base/disk_wait.h"
 #include "protocol/base/pages.h"
 #include "protocol/records/record_batch.h"
 #include "server/base/limits.h"
@@ -123,7 +124,11 @@ void ResponseQueue::ReplaceOutput(std::uint64_t begin, const SharedBytes& copy) 
 }
 
 bool IsStillIntact(const Fragment& fragment) {
-  const auto has_valid_crc = [](Fragment::Slice bytes) {
+  const DiskWait wait;
+  ReadProgress progress;
+  std::size_t read = 0;
+  const auto has_valid_crc = [&](Fragment::Slice bytes) {
+    progress.Update(read += bytes.size());
     const auto batch = records::RecordBatchView::Parse(bytes);
     return batch && batch->VerifyCrc();
   };

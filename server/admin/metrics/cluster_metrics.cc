@@ -33,7 +33,7 @@ void AddClusterMetrics(const MetadataImage& image, BrokerId self, const Controll
 }
 
 void AddDiskMetrics(const DiskStats& stats, MetricFamilies& out) {
-  out.Gauge("gneiss_hung_log_dirs", "Log directories in which a write or fsync hangs.")
+  out.Gauge("gneiss_hung_log_dirs", "Log directories in which a read, write or fsync hangs.")
       .Add({}, stats.hung_log_dirs);
   out.Gauge("gneiss_damaged_replicas",
             "Replicas with unreadable records that are not repaired yet.")

@@ -7,6 +7,7 @@
 
 #include "engine/api/await_log.h"
 #include "engine/api/disk_health.h"
+#include "server/base/loops/work_queues.h"
 #include "server/config/disk_keys.h"
 #include "server/config/properties.h"
 #include "server/replica/disks/replica_reader.h"
@@ -39,9 +40,10 @@ DiskMonitor::DiskMonitor(const BrokerConfig& config, ClusterMember& member, Peer
   properties.Read(kStallTimeoutKey, stall_timeout_);
 }
 
-void DiskMonitor::Start(const engine::Engine& engine, const PartitionTable& partitions) {
-  stall_thread_.Start([this, &engine] {
-    while (stall_thread_.Sleep(kStallCheckInterval)) CheckStalls(engine);
+void DiskMonitor::Start(const engine::Engine& engine, const WorkQueues& queues,
+                        const PartitionTable& partitions) {
+  stall_thread_.Start([this, &engine, &queues] {
+    while (stall_thread_.Sleep(kStallCheckInterval)) CheckStalls(engine, queues);
   });
   repair_thread_.Start([this, &partitions] {
     while (repair_thread_.Sleep(kRepairInterval)) RepairAll(partitions);
@@ -82,23 +84,25 @@ std::vector<PartitionPtr> DiskMonitor::Replicas(const PartitionTable& partitions
   return replicas;
 }
 
-void DiskMonitor::CheckStalls(const engine::Engine& engine) {
+void DiskMonitor::CheckStalls(const engine::Engine& engine, const WorkQueues& queues) {
   const std::vector<std::chrono::nanoseconds> stalls = engine::WriteStalls(engine);
   bool has_trouble = stats().damaged_replicas > 0;
   std::uint64_t hung = 0;
   for (std::size_t i = 0; i < stalls.size(); ++i) {
+    const std::chrono::nanoseconds read_stall = queues.ReadStall(i);
     const StoreFitness before = FitnessOf(i);
     {
       const MutexLock lock(mutex_);
-      log_dirs_[i].Update(stalls[i], stall_timeout_, Clock::System().Now());
+      log_dirs_[i].Update(std::max(stalls[i], read_stall), stall_timeout_, Clock::System().Now());
     }
     const StoreFitness after = FitnessOf(i);
     has_trouble = has_trouble || after != StoreFitness::kFit;
     hung += after == StoreFitness::kHung ? 1 : 0;
     if (after == before) continue;
     const std::string path = config_.log_dirs[i];
-    LOG_IF(ERROR, after == StoreFitness::kHung) << "a write or fsync hangs dir=" << path;
-    LOG_IF(INFO, after == StoreFitness::kFit) << "writes no longer hang dir=" << path;
+    LOG_IF(ERROR, after == StoreFitness::kHung)
+        << (stalls[i] < stall_timeout_ ? "a read" : "a write or fsync") << " hangs dir=" << path;
+    LOG_IF(INFO, after == StoreFitness::kFit) << "reads and writes no longer hang dir=" << path;
   }
   if (std::exchange(had_trouble_, has_trouble) || has_trouble) ++changes_;
   if (hung > 0) member_.FenceIfBlocked(stall_timeout_);

@@ -15,6 +15,8 @@
 
 namespace gneiss::server {
 
+class WorkQueues;
+
 struct DiskStats {
   std::uint64_t hung_log_dirs = 0;
   std::uint64_t damaged_replicas = 0;
@@ -33,7 +35,8 @@ class DiskMonitor {
   ~DiskMonitor() { Stop(); }
 
   // Both are used until Stop.
-  void Start(const engine::Engine& engine, const PartitionTable& partitions);
+  void Start(const engine::Engine& engine, const WorkQueues& queues,
+             const PartitionTable& partitions);
   void Stop();
 
   // kFit, kHung or kRecovering.
@@ -56,7 +59,7 @@ class DiskMonitor {
   };
 
   std::vector<PartitionPtr> Replicas(const PartitionTable& partitions) const;
-  void CheckStalls(const engine::Engine& engine) EXCLUDES(mutex_);
+  void CheckStalls(const engine::Engine& engine, const WorkQueues& queues) EXCLUDES(mutex_);
   void RepairAll(const PartitionTable& partitions) EXCLUDES(mutex_);
   void Repair(const PartitionPtr& partition, Retry& retry) EXCLUDES(mutex_);
   ReplicaPlan PlanOf(const MetadataImage& image, const Partition& partition,
