@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <iterator>
 #include <memory>
 #include <span>
@@ -51,10 +52,34 @@ class BatchList {
 
   void push_back(const SharedBytes& batch);
   void reserve(std::size_t batches) { batches_.reserve(batches); }
-  // The batches that Add gets from now on belong to `owner`. `is_mapped`: as in Fragment.
-  void BeginRun(std::shared_ptr<const void> owner, bool is_mapped = false);
+  enum class Storage : std::uint8_t {
+    kHeap,
+    kMemtable,
+    kMapped,  // as in Fragment
+  };
+  // The batches that Add gets from now on belong to `owner`, which takes `heap_bytes` if it is a
+  // buffer with more than these.
+  void BeginRun(std::shared_ptr<const void> owner, Storage storage, std::size_t heap_bytes = 0);
   void Add(std::span<const std::byte> batch) { batches_.push_back(batch); }
   void AddFrom(const BatchList& other, std::size_t index);
+
+  Storage StorageOf(std::size_t index) const { return RunOf(index).storage; }
+  // Whether the batches can be read without waiting for a disk.
+  bool IsResident() const;
+  // The memory that it holds or keeps alive. Mapped files take none.
+  std::size_t MemoryBytes() const;
+  // How many of the first batches have at most `bytes`, and after Compact take at most `memory`.
+  std::size_t CountWithin(std::size_t bytes, std::size_t memory) const;
+  // Keeps the first `count` batches, and returns their size.
+  std::size_t Truncate(std::size_t count);
+  // Copies batches out of larger buffers, and frees spare capacity.
+  void Compact();
+  // `charge` lives as long as the list or its fragments, which get `log_dir`.
+  void SetCharge(std::shared_ptr<const void> charge, int log_dir) {
+    charge_ = std::move(charge);
+    log_dir_ = log_dir;
+  }
+  void ShareChargeOf(const BatchList& other) { SetCharge(other.charge_, other.log_dir_); }
 
   // All batches, to be sent.
   std::vector<Fragment> ToFragments() &&;
@@ -63,11 +88,17 @@ class BatchList {
   struct Run {
     std::size_t first = 0;  // of batches_
     std::shared_ptr<const void> owner;
-    bool is_mapped = false;
+    Storage storage = Storage::kHeap;
+    std::size_t heap_bytes = 0;
   };
+
+  const Run& RunOf(std::size_t index) const;
+  std::span<const Fragment::Slice> BatchesOf(const Run& run) const;
 
   std::vector<Fragment::Slice> batches_;
   std::vector<Run> runs_;  // some may be empty
+  std::shared_ptr<const void> charge_;
+  int log_dir_ = -1;
 };
 
 }  // namespace gneiss::engine

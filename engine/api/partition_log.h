@@ -184,6 +184,8 @@ struct ReadLimits {
   Offset upper_bound;              // only batches that begin below it
   bool at_least_one_batch = true;  // the first batch is returned even when larger than bytes_max
   ReadTier tier = ReadTier::kAll;
+  // A read may end early once its batches take about so much (BatchList::MemoryBytes).
+  std::size_t memory_max = SIZE_MAX;
 };
 
 // A transaction that was aborted; read_committed consumers drop its records.

@@ -64,16 +64,19 @@ class DirectRead {
   // `contiguous_from` on means that a block of another file is in its place.
   bool ReadBlocks(const std::shared_ptr<const FileMapping>& file, std::span<const std::byte> blocks,
                   Offset contiguous_from, Offset end) {
-    view_.batches.BeginRun(file, /*is_mapped=*/true);
+    view_.batches.BeginRun(file, BatchList::Storage::kMapped);
+    const std::size_t batches_max = limits_.memory_max / sizeof(Fragment::Slice);
     sst::DataBlockReader reader(blocks);
     while (WantsBelow(end)) {
       if (!reader.NextBatch()) return false;
       if (reader.base_offset() > std::max(next_, contiguous_from)) return false;
       // A block of which nothing is returned need not be read, and may be large.
-      is_done_ = reader.last_offset() >= next_ && !Fits(reader.batch().size());
+      is_done_ = reader.last_offset() >= next_ &&
+                 (!Fits(reader.batch().size()) || view_.batches.size() > batches_max);
       if (is_done_) break;
       if (view_.batches.empty()) {
-        view_.batches.reserve(std::min(limits_.bytes_max, blocks.size()) / reader.batch().size());
+        view_.batches.reserve(std::min(
+            batches_max, std::min(limits_.bytes_max, blocks.size()) / reader.batch().size()));
       }
       do {
         Offer(reader.base_offset(), reader.last_offset(), reader.batch());
@@ -92,7 +95,8 @@ class DirectRead {
     if (!found) return false;
     std::optional<std::uint64_t> position;
     for (std::size_t i = *found; WantsBelow(end);) {
-      is_done_ = !MustTakeBatch() && !sst::HasMemoryForBlocks();
+      is_done_ =
+          !MustTakeBatch() && (!sst::HasMemoryForBlocks() || view_.bytes > limits_.memory_max);
       if (is_done_) break;
       const auto entry = index.At(i);
       if (!entry || (position && entry->block.at != *position)) return false;
@@ -104,7 +108,10 @@ class DirectRead {
         --i;  // compaction may have removed next_
         continue;
       }
-      view_.batches.BeginRun(block->owner(), /*is_mapped=*/block->owner() == table.mapping);
+      view_.batches.BeginRun(
+          block->owner(),
+          block->owner() == table.mapping ? BatchList::Storage::kMapped : BatchList::Storage::kHeap,
+          block->size());
       do {
         Offer(reader.base_offset(), reader.last_offset(), reader.batch());
       } while (!is_done_ && reader.NextBatch());
@@ -145,9 +152,10 @@ class DirectRead {
     const auto cursor = BatchCursor::Open(family_, ReadTier::kMemory, Pinning::kKeep);
     const auto is_in_memtable = [&] { return cursor->valid() && !cursor->is_in_segment(); };
     if (!cursor->Seek(next_) || !is_in_memtable() || cursor->base_offset() > next_) return false;
-    view_.batches.BeginRun(cursor);
+    view_.batches.BeginRun(cursor, BatchList::Storage::kMemtable);
     do {
       Offer(cursor->base_offset(), cursor->last_offset(), cursor->bytes());
+      is_done_ = is_done_ || view_.bytes > limits_.memory_max;
       if (!WantsBelow(end)) break;
       if (!cursor->Next()) return false;
     } while (is_in_memtable());

@@ -56,7 +56,8 @@ Result<FoundBatches> ReadBatches(std::shared_ptr<const Family> family, Offset fr
     view.bytes += size;
     progress.Update(view.bytes);
     found.end = cursor->last_offset() + 1;
-    if (view.bytes >= limits.bytes_max) break;  // spares a step that may cost a block
+    if (view.bytes >= std::min(limits.bytes_max, limits.memory_max))
+      break;  // spares a step that may cost a block
     if (Status next = cursor->Next(); !next) {
       found.failure = std::move(next.error());
       break;

@@ -44,8 +44,11 @@ ProducerId ServedProducerId(const format::EarlierEpochs& earlier, ProducerId id,
 }
 
 void RestampEarlierBatches(ReadView& view, const format::EarlierEpochs& earlier) {
-  for (const SharedBytes& batch : std::exchange(view.batches, {})) {
-    view.batches.push_back(ServedBatch(batch, earlier));
+  const BatchList stored = std::exchange(view.batches, {});
+  for (std::size_t i = 0; i < stored.size(); ++i) {
+    const SharedBytes batch = stored[i], served = ServedBatch(batch, earlier);
+    served.data() == batch.data() ? view.batches.AddFrom(stored, i)
+                                  : view.batches.push_back(served);
   }
 }
 

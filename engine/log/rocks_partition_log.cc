@@ -37,7 +37,7 @@ void BeginGapAt(Offset from, BatchList& batches) {
   const records::StampedHeader rest = BatchOfLost(from, gap->next_offset(), gap->leader_epoch);
   const BatchList stored = std::exchange(batches, {});
   batches.push_back(SharedBytes::CopyOf(rest.bytes()));
-  for (std::size_t i = 1; i < stored.size(); ++i) batches.push_back(stored[i]);
+  for (std::size_t i = 1; i < stored.size(); ++i) batches.AddFrom(stored, i);
 }
 
 }  // namespace

@@ -27,11 +27,12 @@ Result<std::shared_ptr<const T>> CachedAs(const DownloadCache::Value& value) {
 // Adds the batches from `next` on that are within the limits. Returns whether that was all of them.
 bool AddBatches(const std::shared_ptr<const std::string>& block, const ReadLimits& limits,
                 Offset& next, ReadView& view) {
-  view.batches.BeginRun(block);
+  view.batches.BeginRun(block, BatchList::Storage::kHeap, block->size());
   for (sst::DataBlockReader reader(AsBytes(*block)); reader.NextBatch();) {
     if (reader.last_offset() < next) continue;
-    const bool fits = view.bytes + reader.batch().size() <= limits.bytes_max ||
-                      (view.batches.empty() && limits.at_least_one_batch);
+    const bool fits =
+        view.bytes + reader.batch().size() <= std::min(limits.bytes_max, limits.memory_max) ||
+        (view.batches.empty() && limits.at_least_one_batch);
     if (!fits || reader.base_offset() >= limits.upper_bound) return false;
     view.batches.Add(reader.batch());
     view.bytes += reader.batch().size();

@@ -36,6 +36,10 @@ class Fragment {
   // Pages of a file could not be read and show zeros. Ask after copying, and drop the copy.
   bool has_lost_pages() const;
 
+  // Of fetched records, whose memory is charged already. Otherwise -1.
+  int log_dir() const { return log_dir_; }
+  void set_log_dir(int index) { log_dir_ = index; }
+
   // Calls `visit(slice)` in order until it returns false. Returns false in that case.
   template <class Visit>
   bool ForEachSlice(Visit visit) const {
@@ -58,6 +62,7 @@ class Fragment {
   std::span<const Slice> tail_;
   std::size_t size_ = 0;
   bool is_mapped_ = false;
+  int log_dir_ = -1;
 };
 
 }  // namespace gneiss

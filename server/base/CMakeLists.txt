@@ -3,7 +3,8 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/address_range.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/address_text.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/burst_log.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/error_mapping.cc)
+  ${CMAKE_CURRENT_SOURCE_DIR}/error_mapping.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/response_memory.cc)
 
 # The part that clients need too: without Asio and the engine.
 gneiss_library(gneiss_common

@@ -57,6 +57,8 @@ inline constexpr std::size_t kResponseBytesQueuedMax = std::size_t{1} << 20;
 // next, which is 6 KB/s. Others, and those with little left, get the rest from a copy. Who has
 // taken nothing is cut when the copies of all connections together would be larger than this.
 inline constexpr std::chrono::seconds kResponsePinnedMax{10};
+// While nobody needs its memory, it has so many of these periods: more than clients' timeouts.
+inline constexpr int kStalledPeriodsMax = 12;
 inline constexpr std::size_t kSteadyReaderBytes = std::size_t{64} << 10;
 inline constexpr std::size_t kRestCopiedMax = std::size_t{4} << 20;
 inline constexpr std::size_t kResponseCopyBytes = std::size_t{256} << 20;

@@ -131,7 +131,7 @@ BrokerImpl::BrokerImpl(BrokerOptions options, engine::FoundData found_data)
           .clock = Clock::System(),
           .apis = ServedApis(),
           .request_memory = std::make_shared<MemoryBudget>(RequestMemory(config_, memory_plan_)),
-          .response_copy_memory = std::make_shared<MemoryBudget>(memory_plan_.answers),
+          .response_copy_memory = std::make_shared<MemoryBudget>(memory_plan_.answers / 2),
           .complaints = complaints_,
           .tasks = tasks_,
           .limits = LimitsOf(config_),
@@ -139,11 +139,13 @@ BrokerImpl::BrokerImpl(BrokerOptions options, engine::FoundData found_data)
           .scram_accounts = security_.Accounts(),
           .failed_login_delay = config_.failed_login_delay,
           .serves_peers_only = &serves_peers_only_,
-          .pause_detector = &pause_detector_},
+          .pause_detector = &pause_detector_,
+          .response_memory = std::make_shared<ResponseMemory>(memory_plan_.answers)},
       loops_(MakeLoops(EventLoops(config_, options.event_loops))),
       work_loops_(tasks_, ServedApis(),
                   {.loops = std::max<std::size_t>(3, loops_.size() / 2),
-                   .serves_replicas = config_.quorum.has_value()}),
+                   .serves_replicas = config_.quorum.has_value(),
+                   .memory = connection_services_.response_memory.get()}),
       listeners_({.loops = Pointers(loops_),
                   .counts = connection_counts_,
                   .services = connection_services_,
@@ -590,6 +592,7 @@ PageSources BrokerImpl::Sources() {
 std::vector<QueueStats> BrokerImpl::Queues() const {
   std::vector<QueueStats> stats = queues_.Stats();
   work_loops_.AddStatsTo(stats);
+  stats.push_back(connection_services_.response_memory->Stats());
   if (colocated_ != nullptr) std::ranges::move(colocated_->Queues(), std::back_inserter(stats));
   return stats;
 }
@@ -675,6 +678,7 @@ void BrokerImpl::OpenMetrics() {
       .fetch_sessions = *fetch_sessions_,
       .quotas = quotas_,
       .request_memory = *connection_services_.request_memory,
+      .response_memory = *connection_services_.response_memory,
       .replication = cluster_ != nullptr ? &cluster_->replication() : nullptr,
       .loops = {},
       .work_loops = {}};

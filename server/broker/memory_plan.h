@@ -9,8 +9,8 @@ namespace gneiss::server {
 // connections and groups cost while nothing happens comes on top of it; where the whole gets too
 // much for the process, the shares give way (ProcessMemory).
 struct MemoryPlan {
-  std::size_t requests = 0;       // frames, from their first byte to the answer
-  std::size_t answers = 0;        // copies for clients that read slowly
+  std::size_t requests = 0;  // frames, from their first byte to the answer
+  std::size_t answers = 0;   // responses until they are sent; half as much again for copies of them
   std::size_t memtables = 0;      // records and offsets that lie in no file yet
   std::size_t memtables_max = 0;  // the same with thousands of partitions
   std::size_t key_map = 0;        // beyond all that, while a partition is compacted

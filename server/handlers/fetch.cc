@@ -16,6 +16,7 @@
 #include "server/config/config_schema.h"
 #include "server/config/effective_config.h"
 #include "server/config/setting_hints.h"
+#include "server/handlers/common/memory_turn.h"
 #include "server/handlers/fetch_upstream.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
@@ -106,7 +107,9 @@ Terms ReadTerms(const RequestContext& ctx, const FetchRequest& request) {
   const std::int32_t bytes_min = std::clamp(request.min_bytes, 0, bytes_max);
   const std::chrono::milliseconds wait(std::max(0, request.max_wait_ms));
   return {.refusal = CheckRequest(request),
-          .limits = {.bound = BoundOf(request), .bytes_max = static_cast<std::size_t>(bytes_max)},
+          .limits = {.bound = BoundOf(request),
+                     .bytes_max = static_cast<std::size_t>(bytes_max),
+                     .account = ctx.connection().response_account.get()},
           .bytes_min = static_cast<std::size_t>(bytes_min),
           .deadline = ctx.broker().clock().Now() + wait,
           .knows_followers = ctx.version() >= kFirstFetchFromFollower,
@@ -240,7 +243,12 @@ asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access,
   bool last = false;
   std::optional<CopyFetch> copies;
   std::optional<TimePoint> remote_deadline;
+  MemoryTurn memory(ctx);
   while (true) {
+    if (memory.is_needed()) {
+      last |= !co_await memory.Wait(terms.deadline);
+      if (!access->has_all()) access.emplace(AccessOf(ctx));
+    }
     Look look = LookUp(ctx.broker(), *access, scope, terms);
     // A consumer that waits at the leader is told when another broker takes over.
     if (!look.has_followers && !terms.has_rack) terms.knows_followers = false;
@@ -268,6 +276,7 @@ asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access,
     const TimePoint deadline = awaits_download ? *remote_deadline : terms.deadline;
     last = last || pass.must_answer() ||
            (!awaits_download && pass.readable_bytes() >= terms.bytes_min);
+    if (memory.is_needed() && !last && !ctx.closed()) continue;
     if (last || ctx.broker().clock().Now() >= deadline || ctx.closed()) {
       if (copies) copies->Finish(look.items, look.answers);
       co_return look;

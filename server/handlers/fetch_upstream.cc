@@ -11,6 +11,7 @@
 #include "server/net/dispatch/broker.h"
 #include "server/net/dispatch/request_wakeup.h"
 #include "server/replica/partitions/partition_lookup.h"
+#include "server/replica/partitions/view_charge.h"
 #include "server/upstream/client/upstream_client.h"
 #include "server/upstream/unlinked_cache.h"
 #include "server/upstream/upstream.h"
@@ -156,6 +157,10 @@ boost::asio::awaitable<bool> CopyFetch::ReadMisses(std::span<const FetchItem> it
       }
       FetchedPartition& answer = answers[asked[k]];
       answer = AnswerFrom(*reads[k], *items[asked[k]].target, bytes);
+      // The batches would keep all of upstream's response alive.
+      if (ChargeView(limits_.account, *items[asked[k]].partition->log, bytes == local_bytes,
+                     answer.view))
+        answer.view.batches.Compact();
       bytes += answer.view.bytes;
       has_news = has_news || answer.error == ErrorCode::kOffsetOutOfRange;
     }

@@ -13,6 +13,7 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include "server/base/limits.h"
+#include "server/handlers/common/memory_turn.h"
 #include "server/handlers/common/share_request.h"
 #include "server/net/counters/loop_metrics.h"
 #include "server/net/dispatch/broker.h"
@@ -32,6 +33,8 @@ using ShareFetchItems = std::vector<ShareFetchItem>;
 constexpr std::int8_t kBatchOptimizedMode = 0;
 constexpr std::int8_t kRecordLimitMode = 1;
 constexpr std::chrono::milliseconds kShareLowMemoryThrottle{200};
+// A member reads its other partitions while a disk has not responded for so long.
+constexpr std::chrono::seconds kSkippedDiskStall{2};
 
 bool IsValidShareFetch(const ShareFetchRequest& request) {
   const bool asks_for_records = request.max_wait_ms != 0 || request.min_bytes != 0 ||
@@ -69,7 +72,8 @@ ShareFetchLimits ShareLimitsOf(const RequestContext& ctx, const ShareFetchReques
                       .batch_size = request.batch_size,
                       .record_limit = request.share_acquire_mode == kRecordLimitMode},
           .bytes_min = static_cast<std::size_t>(std::clamp(request.min_bytes, 0, bytes_max)),
-          .bytes_max = static_cast<std::size_t>(bytes_max)};
+          .bytes_max = static_cast<std::size_t>(bytes_max),
+          .account = ctx.connection().response_account.get()};
 }
 
 // The partitions of the session. The first is chosen by a hash of the epoch: ShareAcknowledge
@@ -134,7 +138,9 @@ boost::asio::awaitable<void> AcquireShareRecords(RequestContext& ctx, ShareReque
   if (std::ranges::none_of(items, is_readable)) co_return;
   std::shared_ptr<RequestWakeup> wakeup;
   std::optional<ParkedShareFetch> parked;
+  MemoryTurn memory(ctx);
   while (!ctx.closed()) {
+    if (memory.is_needed() && !co_await memory.Wait(deadline)) co_return;
     if (share.RefreshMetadata()) {  // a leader or an ACL may have changed during a wait
       if (!share.MayReadGroup()) co_return;
       for (ShareFetchItem& item : items) {
@@ -144,14 +150,20 @@ boost::asio::awaitable<void> AcquireShareRecords(RequestContext& ctx, ShareReque
     const bool is_last = ctx.broker().clock().Now() >= deadline;
     if (is_last) bounds.bytes_min = 0;
     ShareFetchPass pass(items, bounds);
-    if (!pass.Run(engine::ReadTier::kMemory)) {
+    while (!pass.Run(engine::ReadTier::kMemory)) {
+      WorkQueue& reads = ctx.broker().queues().log_dir(pass.next_log_dir()).reads;
+      if (reads.Stall() >= kSkippedDiskStall) {
+        pass.SkipNext();
+        continue;
+      }
       auto work = [&pass, &ctx] {
         const ThreadTime time(ctx);
         return pass.Run(engine::ReadTier::kAll);
       };
-      co_await ctx.broker().queues().log_dir(0).reads.Run(std::move(work), ClaimOf(ctx));
+      co_await reads.Run(std::move(work), ClaimOf(ctx));
     }
     if (is_last || std::ranges::any_of(items, EndsShareWait)) co_return;
+    if (memory.is_needed()) continue;
     if (wakeup == nullptr) {
       wakeup = std::make_shared<RequestWakeup>();
       parked.emplace(items, ShareWaiter{wakeup->Notifier(), bounds.bytes_min > 1});

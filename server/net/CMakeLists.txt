@@ -7,6 +7,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/frame_reader.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/memory_budget.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/response_queue.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/send_buffer.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/work_loops.cc)
 target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/complaint_log.cc

@@ -71,6 +71,8 @@ Connection::Connection(asio::ip::tcp::socket socket, ConnectionInfo info, std::s
       pinned_timer_(socket_.get_executor()) {
   if (sasl_ != nullptr) sasl_->set_current_settings(security.current_sasl);
   info_.presence = std::make_shared<ClientPresence>(socket_.native_handle());
+  if (services.response_memory != nullptr)
+    info_.response_account = std::make_shared<ResponseAccount>(services.response_memory);
   LimitFrames();
 }
 
@@ -184,6 +186,8 @@ asio::awaitable<void> Connection::ReadLoop(std::shared_ptr<Connection> self) {
 }
 
 void Connection::StartRequest(std::unique_ptr<Request> request) {
+  // A request that was read before the last write says nothing about that.
+  if (!responses_.has_output() && reader_.last_read() > last_write_) send_buffer_.Release();
   request->set_slot(responses_.Reserve());
   Request* const started = request.get();
   in_flight_.push_back(started);
@@ -292,6 +296,7 @@ void Connection::Finish(Request& request, Status served, wire::Writer& out) {
   std::erase(in_flight_, &request);
   if (!request.admitted()) --unadmitted_;
   request.NoteAnswer();
+  is_replica_ = info_.is_replica;
   if (request.was_large()) {
     large_api_ = &request.api();
   } else if (large_api_ == &request.api()) {
@@ -328,8 +333,14 @@ void Connection::Finish(Request& request, Status served, wire::Writer& out) {
 
 void Connection::Answer(const Request& request, wire::Writer& out) {
   std::vector<Fragment> fragments = out.TakeFragments();
-  std::size_t bytes = 0;
-  for (const Fragment& fragment : fragments) bytes += fragment.size();
+  std::size_t bytes = 0, uncharged = 0;
+  for (const Fragment& fragment : fragments) {
+    bytes += fragment.size();
+    if (fragment.log_dir() < 0) uncharged += fragment.size();
+  }
+  // Followers are few, and what they hold must not take from the clients.
+  if (uncharged > limits::kReadAheadBytes && info_.response_account != nullptr && !is_replica_)
+    output_charge_ = info_.response_account->Charge(uncharged + responses_.output_bytes());
   metrics_.of(request.api()).response_bytes.Add(bytes);
   responses_.Complete(request.slot(), std::move(fragments),
                       {&request.api(), request.received_at()});
@@ -349,9 +360,14 @@ void Connection::BreakOff(ResponseQueue::Slot slot, CloseReason reason, const st
 }
 
 Result<std::size_t> Connection::WriteSome() {
-  Result<std::size_t> written =
-      tls_ == nullptr ? responses_.WriteSome(socket_.native_handle()) : responses_.WriteSome(*tls_);
+  const int socket = socket_.native_handle();
+  const std::size_t offer_max =
+      is_replica_ ? SIZE_MAX : send_buffer_.OfferMax(socket, responses_.output_bytes());
+  Result<std::size_t> written = tls_ == nullptr ? responses_.WriteSome(socket, offer_max)
+                                                : responses_.WriteSome(*tls_, offer_max);
   if (written) {
+    stalled_periods_ = 0;
+    if (!responses_.has_output()) output_charge_.reset();
     last_write_ = std::chrono::steady_clock::now();
     NoteWritten();
     if (!responses_.has_output() && std::exchange(output_guarded_, false)) {
@@ -409,12 +425,22 @@ asio::awaitable<void> Connection::WriteLoop(std::shared_ptr<Connection> self) {
 
 asio::awaitable<void> Connection::LoadEvictedOutput(std::shared_ptr<Connection> self) {
   std::vector<Fragment> evicted = self->responses_.EvictedOutput();
-  if (evicted.empty()) co_return;
-  auto work = [evicted = std::move(evicted)] {
-    return std::ranges::all_of(evicted, IsStillIntact);
-  };
-  const bool is_intact = co_await self->services_.server.queues().cpu().Run(std::move(work));
-  if (!is_intact && !self->closed_) self->CloseAfterFailedWrite(LostPagesError().error());
+  if (!evicted.empty()) co_await LoadPages(self, std::move(evicted));
+}
+
+asio::awaitable<bool> Connection::LoadPages(std::shared_ptr<Connection> self,
+                                            std::vector<Fragment> fragments) {
+  std::erase_if(fragments, std::not_fn(&Fragment::is_mapped));
+  const Claim claim{"the response to " + self->peer_};
+  for (const Fragment& fragment : fragments) {
+    if (self->closed_) break;
+    const auto& dir = self->services_.server.queues().log_dir(std::max(fragment.log_dir(), 0));
+    WorkQueue& reads = self->is_replica_ ? dir.replica_reads : dir.reads;
+    auto work = [&fragment] { return IsStillIntact(fragment); };
+    if (!co_await reads.Run(work, claim) && !self->closed_)
+      self->CloseAfterFailedWrite(LostPagesError().error());
+  }
+  co_return !self->closed_;
 }
 
 void Connection::CloseAfterFailedWrite(const Error& error) {
@@ -450,7 +476,7 @@ void Connection::GuardPinnedOutput() {
 
 // A peer that reads steadily is served from where its answer lies, for as long as it takes. Who
 // stands still, or is done soon, gets the rest from a copy. Only who stands still when there is no
-// memory for one is cut.
+// memory for one is cut: at once if others need what it holds.
 void Connection::JudgeReader() {
   output_guarded_ = false;
   if (closed_ || !responses_.has_output() || responses_.output_is_copied()) return;
@@ -463,7 +489,8 @@ void Connection::JudgeReader() {
   if ((left <= limits::kRestCopiedMax || !is_steady) && charge.TryGrowTo(left)) {
     output_guarded_ = true;  // until the copy is there
     Run("copy of a response", UnpinOutput(shared_from_this(), std::move(charge)));
-  } else if (taken > 0) {
+  } else if (taken > 0 ||
+             (++stalled_periods_ < limits::kStalledPeriodsMax && !HoldsScarceMemory())) {
     GuardPinnedOutput();
   } else {
     services_.complaints.Closing(peer_, info_.listener, "it does not read its responses");
@@ -471,20 +498,42 @@ void Connection::JudgeReader() {
   }
 }
 
+bool Connection::HoldsScarceMemory() const {
+  const auto& memory = services_.response_memory;
+  if (memory == nullptr) return true;
+  // A few records keep a whole memtable alive.
+  const auto is_in_memory = [](const Fragment& one) {
+    return one.log_dir() >= 0 && !one.is_mapped();
+  };
+  if (ProcessMemory::Own().IsShort() && std::ranges::any_of(responses_.Output(), is_in_memory))
+    return true;
+  return info_.response_account->held() > ResponseMemory::kOwnBytes &&
+         (memory->has_waiters() || memory->EndangersProcess());
+}
+
 // Upon a storage thread: it may be much, and its pages may have gone to the disk.
 asio::awaitable<void> Connection::UnpinOutput(std::shared_ptr<Connection> self,
                                               Reservation charge) {
   Connection& c = *self;
   const std::uint64_t begin = c.responses_.written_bytes();
-  auto work = [output = c.responses_.Output(), charge = std::move(charge)]() mutable {
+  std::vector<Fragment> output = c.responses_.Output();
+  if (!co_await LoadPages(self, output)) co_return;
+  int dir = -1;
+  for (const Fragment& fragment : output) {
+    if (fragment.is_mapped()) dir = std::max(dir, fragment.log_dir());
+  }
+  WorkQueues& queues = c.services_.server.queues();
+  WorkQueue& queue = dir >= 0 ? queues.log_dir(dir).reads : queues.cpu();
+  auto work = [output = std::move(output), charge = std::move(charge)]() mutable {
     return ChargedCopy(output, std::move(charge));
   };
-  const std::optional<SharedBytes> copy =
-      co_await c.services_.server.queues().cpu().Run(std::move(work));
+  const Claim claim{"copies of responses"};
+  const std::optional<SharedBytes> copy = co_await queue.Run(std::move(work), claim);
   c.output_guarded_ = false;
   if (c.closed_) co_return;
   if (!copy) co_return c.CloseAfterFailedWrite(LostPagesError().error());
   c.responses_.ReplaceOutput(begin, *copy);
+  if (c.responses_.output_is_copied()) c.output_charge_.reset();
   if (c.responses_.has_output()) c.GuardPinnedOutput();
 }
 

@@ -23,6 +23,7 @@
 #include "server/base/loops/live_tasks.h"
 #include "server/base/loops/loop_event.h"
 #include "server/base/loops/pause_detector.h"
+#include "server/base/response_memory.h"
 #include "server/net/complaint_log.h"
 #include "server/net/counters/loop_metrics.h"
 #include "server/net/dispatch/api_table.h"
@@ -30,6 +31,7 @@
 #include "server/net/frame_reader.h"
 #include "server/net/memory_budget.h"
 #include "server/net/response_queue.h"
+#include "server/net/send_buffer.h"
 #include "server/security/listener_security.h"
 #include "server/security/sasl_session.h"
 #include "server/security/tls_stream.h"
@@ -61,7 +63,8 @@ struct ConnectionServices {
   std::chrono::milliseconds failed_login_delay{100};
   // While it is true, requests of clients wait, and those of other brokers do not.
   const std::atomic<bool>* serves_peers_only = nullptr;
-  const PauseDetector* pause_detector = nullptr;  // after one all requests wait for a moment
+  const PauseDetector* pause_detector = nullptr;      // after one all requests wait for a moment
+  std::shared_ptr<ResponseMemory> response_memory{};  // null: without a bound
 };
 
 // Connection serves one client's socket.
@@ -143,7 +146,11 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // While a response waits for a slow peer its pages may be evicted. A storage thread reads them.
   static asio::awaitable<void> LoadEvictedOutput(std::shared_ptr<Connection> self);
   void CloseAfterFailedWrite(const Error& error);
+  // Verifies mapped fragments, each on a thread of its log directory. False: it is closed.
+  static asio::awaitable<bool> LoadPages(std::shared_ptr<Connection> self,
+                                         std::vector<Fragment> fragments);
   void JudgeReader();
+  bool HoldsScarceMemory() const;
   static asio::awaitable<void> UnpinOutput(std::shared_ptr<Connection> self, Reservation charge);
   bool is_authenticated() const { return is_secure_ && (sasl_ == nullptr || !sasl_->is_unknown()); }
   TimePoint last_active() const;
@@ -162,7 +169,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool is_stepping_ = false;              // another thread has TLS and socket
   FrameReader reader_;
   ResponseQueue responses_;
-  const std::unique_ptr<SaslSession> sasl_;  // null: the listener's protocol has none
+  SendBuffer send_buffer_;
+  std::shared_ptr<const void> output_charge_;  // for what it has besides records
+  const std::unique_ptr<SaslSession> sasl_;    // null: the listener's protocol has none
   std::function<void(Connection&)> on_closed_;
   std::vector<Request*> in_flight_;  // started, not answered
   std::size_t unadmitted_ = 0;       // of those, the ones that no Produce may pass
@@ -170,6 +179,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // any number of partitions.
   const ServedApi* large_api_ = nullptr;
   bool closed_ = false;
+  bool is_replica_ = false;  // as in info_, which a work loop may be changing
   bool retired_ = false;
   bool input_ended_ = false;
   bool has_last_response_ = false;                    // nothing is served after it
@@ -186,6 +196,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   asio::steady_timer pinned_timer_;
   bool output_guarded_ = false;    // pinned_timer_ runs, or a copy is being made
   std::uint64_t taken_bytes_ = 0;  // by the peer, when pinned_timer_ was set
+  int stalled_periods_ = 0;        // of pinned_timer_, one after the other
 };
 
 }  // namespace gneiss::server

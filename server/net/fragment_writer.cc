@@ -189,9 +189,9 @@ std::unexpected<Error> LostPagesError() {
 // sendmsg instead of Asio's writes: those take 64 fragments at a time, and while one waits for the
 // socket, the fragments could not be exchanged for a copy.
 Result<std::size_t> WriteFragments(int socket, const std::deque<Fragment>& output,
-                                   std::size_t bytes) {
+                                   std::size_t bytes, std::size_t offer_max) {
   thread_local SplicePipe pipe;
-  const std::size_t offered = BytesToOffer(socket, bytes);
+  const std::size_t offered = std::min(offer_max, BytesToOffer(socket, bytes));
   if (pipe.Suits(output.front())) {
     if (auto sent = pipe.Send(socket, output.front(), offered, bytes)) return std::move(*sent);
   }
@@ -210,8 +210,9 @@ Result<std::size_t> WriteFragments(int socket, const std::deque<Fragment>& outpu
 }
 
 // All is gathered, so that nothing of a lost page gets into the stream.
-Result<std::size_t> EncryptFragments(TlsStream& tls, const std::deque<Fragment>& output) {
-  WriteVector vector(limits::kTlsBytesPerWrite, SIZE_MAX);
+Result<std::size_t> EncryptFragments(TlsStream& tls, const std::deque<Fragment>& output,
+                                     std::size_t offer_max) {
+  WriteVector vector(std::min(offer_max, limits::kTlsBytesPerWrite), SIZE_MAX);
   for (const Fragment& fragment : output) {
     const bool is_complete = vector.Add(fragment);
     if (fragment.has_lost_pages()) return LostPagesError();

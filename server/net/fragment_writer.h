@@ -21,10 +21,11 @@ namespace gneiss::server {
 // `bytes`: of all of `output`. kWouldBlock when the non-blocking socket takes nothing,
 // kShuttingDown when it is broken.
 Result<std::size_t> WriteFragments(int socket, const std::deque<Fragment>& output,
-                                   std::size_t bytes);
+                                   std::size_t bytes, std::size_t offer_max);
 
 // The caller flushes `tls`.
-Result<std::size_t> EncryptFragments(TlsStream& tls, const std::deque<Fragment>& output);
+Result<std::size_t> EncryptFragments(TlsStream& tls, const std::deque<Fragment>& output,
+                                     std::size_t offer_max);
 
 std::unexpected<Error> LostPagesError();
 

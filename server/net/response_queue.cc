@@ -51,16 +51,16 @@ void ResponseQueue::MoveReadyToOutput() {
   }
 }
 
-Result<std::size_t> ResponseQueue::WriteSome(int fd) {
-  Result<std::size_t> written = WriteFragments(fd, output_, output_bytes_);
+Result<std::size_t> ResponseQueue::WriteSome(int fd, std::size_t offer_max) {
+  Result<std::size_t> written = WriteFragments(fd, output_, output_bytes_, offer_max);
   if (written) Consume(*written);
   return written;
 }
 
-Result<std::size_t> ResponseQueue::WriteSome(TlsStream& tls) {
+Result<std::size_t> ResponseQueue::WriteSome(TlsStream& tls, std::size_t offer_max) {
   if (encrypted_bytes_ == 0) {
     GNEISS_RETURN_IF_ERROR(tls.Flush());  // what TLS had to say itself
-    GNEISS_ASSIGN_OR_RETURN(encrypted_bytes_, EncryptFragments(tls, output_));
+    GNEISS_ASSIGN_OR_RETURN(encrypted_bytes_, EncryptFragments(tls, output_, offer_max));
   }
   GNEISS_RETURN_IF_ERROR(tls.Flush());
   const std::size_t written = std::exchange(encrypted_bytes_, 0);

@@ -50,9 +50,9 @@ class ResponseQueue {
 
   // Writes to the non-blocking socket `fd` what it takes now. kWouldBlock when it takes nothing,
   // kShuttingDown when it is broken, kStorage when a file is. Returns the bytes written.
-  Result<std::size_t> WriteSome(int fd);
+  Result<std::size_t> WriteSome(int fd, std::size_t offer_max = SIZE_MAX);
   // The same by TLS. What is encrypted stays in the output until all of it is sent.
-  Result<std::size_t> WriteSome(TlsStream& tls);
+  Result<std::size_t> WriteSome(TlsStream& tls, std::size_t offer_max);
   // The next answer that the socket has wholly taken, each once. To be called after WriteSome until
   // there is none.
   std::optional<Receipt> TakeWritten();

@@ -13,9 +13,11 @@
 #include "server/base/limits.h"
 #include "server/base/loops/await_callback.h"
 #include "server/base/loops/event_loop.h"
+#include "server/base/response_memory.h"
 #include "server/net/counters/loop_metrics.h"
 #include "server/net/detached_request.h"
 #include "server/net/dispatch/claim.h"
+#include "server/net/dispatch/request_wakeup.h"
 
 namespace gneiss::server {
 
@@ -113,9 +115,15 @@ struct HandlerEnd {
 using HandlerDone = std::move_only_function<void(HandlerEnd)>;
 
 asio::awaitable<void> RunHandler(std::shared_ptr<DetachedRequest> request, wire::Reader in,
-                                 wire::Writer& out, HandlerDone done) {
+                                 wire::Writer& out, const ResponseMemory* memory,
+                                 HandlerDone done) {
   HandlerEnd end;
   try {
+    while (memory != nullptr && memory->EndangersProcess()) {
+      const auto never = std::make_shared<RequestWakeup>();
+      co_await never->Wait(*request, Clock::System().Now() + FairQueue::kSweepInterval);
+      if (request->closed()) throw WorkDropped();
+    }
     end.outcome.status = co_await request->api().serve(*request, std::move(in), out);
   } catch (...) {
     end.thrown = std::current_exception();
@@ -127,7 +135,7 @@ asio::awaitable<void> RunHandler(std::shared_ptr<DetachedRequest> request, wire:
 }  // namespace
 
 WorkLoops::WorkLoops(LiveTasks& tasks, std::span<const ServedApi> apis, const Options& options)
-    : tasks_(tasks) {
+    : tasks_(tasks), memory_(options.memory) {
   const auto make_group = [&](const char* name, std::size_t loops) {
     auto group = std::make_unique<Group>(FairQueue::Options{name, options.owner});
     for (std::size_t i = 0; i < loops; ++i) {
@@ -170,6 +178,10 @@ WorkLoops::Group& WorkLoops::GroupFor(const RequestContext& request) {
 
 asio::awaitable<WorkLoops::Outcome> WorkLoops::Serve(RequestContext& request, const ServedApi& api,
                                                      wire::Reader in, wire::Writer& out) {
+  // A fetch makes its response smaller instead.
+  const bool may_wait =
+      OnlyReads(api) && api.key != ApiKey::kFetch && !request.connection().is_replica;
+  const ResponseMemory* const memory = may_wait ? memory_ : nullptr;
   CloseRelay closing;
   auto start = [&](auto done) {
     auto run = [&, done = HandlerDone(std::move(done))](bool is_dropped) mutable {
@@ -185,7 +197,7 @@ asio::awaitable<WorkLoops::Outcome> WorkLoops::Serve(RequestContext& request, co
       }
       detached->NoteStart();
       Supervise(tasks_, worker.loop.executor(), "large request",
-                RunHandler(detached, std::move(in), out, std::move(done)));
+                RunHandler(detached, std::move(in), out, memory, std::move(done)));
       detached->NoteSuspension();  // or its end
     };
     GroupFor(request).Submit(

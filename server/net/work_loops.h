@@ -19,6 +19,7 @@
 namespace gneiss::server {
 
 class LoopMetrics;
+class ResponseMemory;
 
 // WorkLoops serve the requests that would keep an event loop from its other connections for long:
 // large ones, and small ones that ask for much. The handler is the same, and runs there whole, from
@@ -33,7 +34,8 @@ class WorkLoops {
   struct Options {
     std::size_t loops = 3;  // for clients' requests but the largest
     bool serves_replicas = false;
-    std::string owner{};  // of the queues
+    std::string owner{};                     // of the queues
+    const ResponseMemory* memory = nullptr;  // large responses wait while it endangers the process
   };
 
   // `tasks` outlives the loops. `apis` are those that will be served.
@@ -63,6 +65,7 @@ class WorkLoops {
   Group& GroupFor(const RequestContext& request);
 
   LiveTasks& tasks_;
+  const ResponseMemory* const memory_;
   std::unique_ptr<Group> ordinary_, largest_, replicas_;  // the last may be null
   std::vector<std::unique_ptr<Worker>> workers_;
 };

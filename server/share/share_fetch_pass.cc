@@ -13,10 +13,15 @@ constexpr std::size_t kShareFetchViewsMax = 128;
 }  // namespace
 
 bool ShareFetchPass::Run(engine::ReadTier tier) {
+  std::optional<int> dir;
   for (; !items_.empty() && views_ < kShareFetchViewsMax; items_ = items_.subspan(1)) {
     if (remaining_.acquire.max_records <= 0 || remaining_.bytes_max == 0) break;
     ShareFetchItem& item = items_.front();
     if (item.result.error != ErrorCode::kNone) continue;
+    if (tier == engine::ReadTier::kAll) {
+      if (!dir) dir = next_log_dir();
+      if (dir != next_log_dir()) return false;
+    }
     std::optional<ShareFetchResult> result = item.leader->Fetch(remaining_, tier);
     if (!result) return false;
     item.result = std::move(*result);

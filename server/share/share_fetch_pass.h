@@ -22,8 +22,10 @@ class ShareFetchPass {
   ShareFetchPass(std::span<ShareFetchItem> items, const ShareFetchLimits& limits)
       : items_(items), remaining_(limits) {}
 
-  // False: it must be continued with ReadTier::kAll, on a storage thread.
+  // False: it must be continued with ReadTier::kAll, on a thread of next_log_dir().
   bool Run(engine::ReadTier tier);
+  int next_log_dir() const { return items_.front().leader->partition().log->log_dir_index(); }
+  void SkipNext() { items_ = items_.subspan(1); }
 
  private:
   void Count(const ShareFetchItem& item);

@@ -52,9 +52,13 @@ Result<HashedKeys> HashKeys(const ShareLogRead& read, std::int64_t from) {
 }
 
 Result<ShareLogRead> ReadForShareFetch(const engine::PartitionLog& log, const ShareReadRange& range,
-                                       std::size_t bytes_max, engine::ReadTier tier) {
+                                       std::size_t bytes_max, engine::ReadTier tier,
+                                       std::size_t memory_max) {
   const Offset clean_end = log.offsets().clean_end;
-  engine::ReadLimits bounds{.bytes_max = bytes_max, .upper_bound = range.wanted_end, .tier = tier};
+  engine::ReadLimits bounds{.bytes_max = bytes_max,
+                            .upper_bound = range.wanted_end,
+                            .tier = tier,
+                            .memory_max = memory_max};
   Result<engine::ReadView> view = log.Read(range.from, bounds);
   if (view && view->batches.empty()) {  // compacted: the next batch may be far away
     bounds = {.bytes_max = 1, .upper_bound = range.readable_end, .tier = tier};
@@ -100,6 +104,7 @@ ShareLogRead ReadForShareFetch(const UpstreamRecords& upstream, const ShareReadR
 engine::BatchList AcquiredBatches(const ShareLogRead& read,
                                   std::span<const AcquiredRange> acquired) {
   engine::BatchList selected;
+  selected.ShareChargeOf(read.view.batches);
   auto range = acquired.begin();
   for (std::size_t i = 0; i < read.batches.size(); ++i) {
     while (range != acquired.end() && range->last < read.batches[i].first) ++range;

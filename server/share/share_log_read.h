@@ -32,7 +32,8 @@ struct ShareLogRead {
 // Reads at least one batch, unless there is none below the readable end. Only headers are parsed.
 // Errors: those of PartitionLog::Read; kOutOfRange means that the read should be planned again.
 Result<ShareLogRead> ReadForShareFetch(const engine::PartitionLog& log, const ShareReadRange& range,
-                                       std::size_t bytes_max, engine::ReadTier tier);
+                                       std::size_t bytes_max, engine::ReadTier tier,
+                                       std::size_t memory_max = SIZE_MAX);
 
 // The same for what a cache has read from upstream.
 ShareLogRead ReadForShareFetch(const UpstreamRecords& upstream, const ShareReadRange& range,

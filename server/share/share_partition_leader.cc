@@ -10,6 +10,7 @@
 #include "server/base/burst_log.h"
 #include "server/base/isolation_level.h"
 #include "server/base/text.h"
+#include "server/replica/partitions/view_charge.h"
 #include "server/share/dead_letters/dead_letter_writer.h"
 
 namespace gneiss::server {
@@ -24,6 +25,14 @@ bool MeetsByteLimits(const ShareLogRead& read, const ShareReadRange& range,
   if (read.view.bytes > limits.bytes_max) return limits.at_least_one_batch;
   const bool has_more = read.batches.back().last + 1 < range.readable_end.value();
   return has_more || read.view.bytes >= limits.bytes_min;
+}
+
+// False: there is no memory for its first batch.
+bool ChargeRead(const ShareFetchLimits& limits, const engine::PartitionLog& log,
+                ShareLogRead& read) {
+  if (ChargeView(limits.account, log, limits.at_least_one_batch, read.view)) return true;
+  read.batches.resize(read.view.batches.size());
+  return !read.batches.empty();
 }
 
 std::int8_t IsolationOf(const ShareReadRange& range) {
@@ -204,8 +213,10 @@ std::optional<ShareFetchResult> SharePartitionLeader::Fetch(const ShareFetchLimi
     if (cache != nullptr && (cache->StatusOf(*partition_).is_denied ||
                              !cache->NoteRead(*partition_, range.from, IsolationOf(range)))) {
       if (range.NeedsKeys() && tier == engine::ReadTier::kMemory) return std::nullopt;
-      const auto read = ReadMiss(*cache, range, limits.bytes_max, result);
+      auto read = ReadMiss(*cache, range, limits.bytes_max, result);
       if (!read || (read->view.bytes > limits.bytes_max && !limits.at_least_one_batch)) break;
+      if (!ChargeRead(limits, log, *read)) break;
+      read->view.batches.Compact();  // or it keeps all of upstream's response alive
       Acquire(limits, range, *read, result);
       continue;
     }
@@ -218,7 +229,8 @@ std::optional<ShareFetchResult> SharePartitionLeader::Fetch(const ShareFetchLimi
     if (range.from >= range.readable_end) break;
     range.wanted_end = std::min(range.wanted_end, range.readable_end);
     if (range.NeedsKeys() && tier == engine::ReadTier::kMemory) return std::nullopt;
-    Result<ShareLogRead> read = ReadForShareFetch(log, range, limits.bytes_max, tier);
+    Result<ShareLogRead> read =
+        ReadForShareFetch(log, range, limits.bytes_max, tier, AllowanceOf(limits.account));
     if (!read) {
       const Errc code = read.error().code;
       if (code == Errc::kWouldBlock) return std::nullopt;
@@ -236,7 +248,7 @@ std::optional<ShareFetchResult> SharePartitionLeader::Fetch(const ShareFetchLimi
     }
     // An empty read skips offsets, but those of a cache that has restarted meanwhile still exist.
     if (cache != nullptr && log.offsets().rewind_id != range.rewind_id) continue;
-    if (!MeetsByteLimits(*read, range, limits)) break;
+    if (!MeetsByteLimits(*read, range, limits) || !ChargeRead(limits, log, *read)) break;
     Acquire(limits, range, *read, result);
   }
   return result;

@@ -27,6 +27,7 @@
 namespace gneiss::server {
 
 class DeadLetterWriter;
+class ResponseAccount;
 class WorkQueues;
 
 struct SharePartitionStats {
@@ -44,6 +45,7 @@ struct ShareFetchLimits {
   std::size_t bytes_min = 0;
   std::size_t bytes_max = 0;
   bool at_least_one_batch = true;
+  ResponseAccount* account = nullptr;
 };
 
 struct ShareFetchResult {

@@ -62,6 +62,11 @@ void BrokerMetrics::AddMemory(MetricFamilies& out) const {
       .Add({}, std::uint64_t{memory.used()});
   out.Gauge("gneiss_request_memory_limit_bytes", "Current memory limit for large requests.")
       .Add({}, std::uint64_t{memory.limit()});
+  out.Gauge("gneiss_response_memory_bytes",
+            "Memory of unsent responses, beyond 32 KB for each connection.")
+      .Add({}, std::uint64_t{parts_.response_memory.used()});
+  out.Gauge("gneiss_response_memory_limit_bytes", "Current limit of that memory.")
+      .Add({}, std::uint64_t{parts_.response_memory.limit()});
   out.Counter("gneiss_fetches_without_memory_total", "Fetches throttled for lack of memory.")
       .Add({}, parts_.fetch_memory.refusals());
 }

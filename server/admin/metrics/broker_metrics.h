@@ -8,6 +8,7 @@
 
 #include "protocol/base/clock.h"
 #include "server/admin/metrics/metric_families.h"
+#include "server/base/response_memory.h"
 #include "server/net/counters/loop_metrics.h"
 #include "server/share/lag/share_lag.h"
 
@@ -57,6 +58,7 @@ class BrokerMetrics {
     const FetchSessionCache& fetch_sessions;
     const ClientQuotas& quotas;
     const MemoryBudget& request_memory;
+    const ResponseMemory& response_memory;
     const Replication* replication;  // null: the broker stands alone
     std::vector<Loop> loops;
     std::vector<const LoopMetrics*> work_loops;  // for large requests

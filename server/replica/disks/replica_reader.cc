@@ -19,7 +19,15 @@ Result<engine::ReplicaBatches> CallRefetch(client::Route replica, const Partitio
   } else {
     call.replica_id = client::kDebuggingReplica;
   }
-  GNEISS_ASSIGN_OR_RETURN(const auto reply, replica.Call(call));
+  GNEISS_ASSIGN_OR_RETURN(auto reply, replica.Call(call));
+  // A replica that is short of response memory waits for half a second, and then returns nothing.
+  constexpr int kAttemptsMax = 20;
+  for (int attempt = 1; attempt < kAttemptsMax; ++attempt) {
+    const auto& last = reply.partitions[0];
+    const Offset end(read_committed ? last.last_stable_offset : last.high_watermark);
+    if (last.error_code != 0 || from >= end || (last.records && !last.records->empty())) break;
+    GNEISS_ASSIGN_OR_RETURN(reply, replica.Call(call));
+  }
   const auto& data = reply.partitions[0];
   if (data.error_code != 0)
     return Fail(Errc::kNotFound,

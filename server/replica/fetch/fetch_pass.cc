@@ -299,6 +299,7 @@ FetchPass::Outcome FetchPass::ReadBatches(const FetchItem& item, engine::ReadTie
     return Outcome::kRead;
   }
   if (view->batches.empty() && read.bytes_max < wanted) return Outcome::kWouldBlock;
+  is_full_ = !ChargeView(limits_.account, *item.partition->log, bytes_ == 0, *view);
   answer.view = std::move(*view);
   const engine::BatchList& batches = answer.view.batches;
   const bool needs_aborted = answer.aborted && !batches.empty();
@@ -317,7 +318,7 @@ FetchPass::Outcome FetchPass::ReadBatches(const FetchItem& item, engine::ReadTie
   answer.readable_bytes = has_more ? std::max(answer.view.bytes, wanted) : answer.view.bytes;
   // Kafka fills the rest with a part of the next batch. Looking for a batch that fits instead would
   // cost a read of every other partition.
-  is_full_ = has_more && !batches.empty() && read.bytes_max == left;
+  is_full_ |= has_more && !batches.empty() && read.bytes_max == left;
   needs_thread_ = has_more && read.bytes_max < wanted;
   readable_bytes_ += answer.readable_bytes;
   return Outcome::kRead;

@@ -9,6 +9,7 @@
 #include "server/replica/fetch/fetch_target.h"
 #include "server/replica/fetch/fetched_partition.h"
 #include "server/replica/partitions/partition_table.h"
+#include "server/replica/partitions/view_charge.h"
 #include "server/replica/replication/replica_set.h"
 
 namespace gneiss::server {
@@ -33,6 +34,7 @@ struct FetchLimits {
   const ReplicaSet::Fetcher* replica = nullptr;
   BrokerId follower{-1};  // the replica whose records these are to be; -1: a client's
   const Clock* clock = &Clock::System();
+  ResponseAccount* account = nullptr;  // pays for the records; null: nobody does
 };
 
 // One partition of a fetch, looked up. With an error there is no partition.

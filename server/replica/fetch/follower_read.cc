@@ -131,6 +131,7 @@ asio::awaitable<FollowerRead> AwaitNews(RequestContext& ctx, ReplicaFeed& feed,
 
 asio::awaitable<std::expected<FollowerReadResult, ErrorCode>> ReadForFollower(
     RequestContext& ctx, FollowerRequest request) {
+  ctx.mutable_connection().is_replica = true;
   const TimePoint now = ctx.broker().clock().Now();
   ReplicaFeeds& feeds = ctx.broker().fetch_sessions().replica_feeds();
   const std::shared_ptr<ReplicaFeed> feed = FeedFor(feeds, request);

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <optional>
+
+#include <boost/asio/awaitable.hpp>
+
+#include "server/base/response_memory.h"
+#include "server/net/dispatch/request_wakeup.h"
+
+namespace gneiss::server {
+
+// MemoryTurn lets a fetch wait for the response memory of a batch that did not fit. If the wait
+// ends first, the fetch returns no records, and the connection's next one has the same place.
+class MemoryTurn {
+ public:
+  explicit MemoryTurn(RequestContext& ctx)
+      : ctx_(ctx), account_(ctx.connection().response_account.get()) {}
+
+  bool is_needed() const { return account_ != nullptr && account_->must_wait(); }
+
+  // Whether it has the memory. REQUIRES: is_needed().
+  boost::asio::awaitable<bool> Wait(TimePoint deadline) {
+    constexpr std::chrono::milliseconds kWaitMin{500};  // or some clients would spin
+    const auto wakeup = std::make_shared<RequestWakeup>();
+    turn_.emplace(*account_, wakeup->Notifier());
+    co_return co_await wakeup->Wait(ctx_, std::max(deadline, Clock::System().Now() + kWaitMin));
+  }
+
+ private:
+  RequestContext& ctx_;
+  ResponseAccount* const account_;
+  std::optional<ResponseMemory::Turn> turn_;
+};
+
+}  // namespace gneiss::server
