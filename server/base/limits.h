@@ -80,6 +80,14 @@ inline constexpr std::size_t kUnpackedBytesOnLoopMax = std::size_t{256} << 10;
 // are small; the rest waits for the next fetch or, if it was nothing yet, for a reader thread.
 inline constexpr std::size_t kFetchBytesOnLoopMax = std::size_t{8} << 20;
 
+// So long after they were read, records are taken to be in memory still.
+inline constexpr std::chrono::milliseconds kStaysInPageCache{200};
+
+// A fetch waits so long for a disk, and then responds with what its other partitions have.
+inline constexpr std::chrono::milliseconds kConsumerDiskPatience{250}, kFollowerDiskPatience{10};
+// One that has nothing else checks this often whether the partitions have another leader.
+inline constexpr std::chrono::milliseconds kDiskWaitPollInterval{100};
+
 // Partitions with records in one fetch response: each pins an iterator. The others get their turn
 // with the next fetch, since sessions put partitions that were served last.
 inline constexpr std::size_t kFetchViewsMax = 1000;

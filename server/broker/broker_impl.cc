@@ -815,12 +815,12 @@ Status BrokerImpl::Stop() {
   scanner_.Stop();
   if (registry_ != nullptr) registry_->Join();
   if (backup_ != nullptr) backup_->Stop();
-  if (stopped) {  // or a request may still use them
+  queues_.Join();  // a read may have outlived its request, and use the remote tier
+  if (stopped) {   // or a request may still use them
     backup_.reset();
     remote_tier_.reset();
   }
   if (local_ != nullptr) local_->Stop();
-  queues_.Join();
   // Once: a second Close says nothing of what the first has failed to write.
   if (engine_ != nullptr && !std::exchange(is_closed_, true)) {
     if (Status closed = engine_->Close(); !closed && stopped) stopped = std::move(closed);

@@ -13,6 +13,7 @@
 
 #include "server/base/error_mapping.h"
 #include "server/base/isolation_level.h"
+#include "server/base/limits.h"
 #include "server/config/config_schema.h"
 #include "server/config/effective_config.h"
 #include "server/config/setting_hints.h"
@@ -22,7 +23,7 @@
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
 #include "server/net/dispatch/charge.h"
-#include "server/net/dispatch/claim.h"
+#include "server/replica/fetch/disk_fetch.h"
 #include "server/replica/fetch/fetch_memory_budget.h"
 #include "server/replica/fetch/fetch_messages.h"
 #include "server/replica/fetch/fetch_pass.h"
@@ -37,8 +38,8 @@
 //
 //  1. The fetch session adds what the client did not repeat: it names only partitions that have
 //     changed. If memory has no room for so many partitions, the client gets nothing now.
-//  2. Gather reads what is in memory at once, and only what lies on the disk on a storage
-//     thread.
+//  2. Gather reads what is in memory at once, and only what lies on the disk on a thread
+//     of its log directory. It does not wait long for a slow one if other partitions have records.
 //  3. If that is less than the client wants, the answer waits for more until its time is over, or
 //     until another broker leads one of the partitions. What was read is let go of meanwhile, so
 //     that a parked fetch keeps no file alive, and is read again afterwards.
@@ -210,6 +211,7 @@ bool WatchAll(const Look& look, FetchBound bound, FetchWaiter& waiter) {
     if (look.items[i].error != ErrorCode::kNone) continue;  // a cache whose log was not read
     const FetchedPartition& answer = look.answers[i];
     if (answer.error == ErrorCode::kNotLeaderOrFollower) continue;  // the metadata may be stale
+    if (answer.awaits_disk) continue;
     if (answer.awaits_download) {
       waiter.WatchRemote(*look.items[i].partition->log, look.items[i].target->fetch_offset);
       continue;
@@ -236,6 +238,13 @@ std::chrono::milliseconds RemoteFetchWait(const Broker& broker) {
       broker.config(), *broker.metadata().image(), "remote.fetch.max.wait.ms")));
 }
 
+// When a fetch that has found nothing but unread records gives up, so that its consumer can ask for
+// other partitions. Java's, which have sessions, leave out all whose records they still process.
+TimePoint DiskDeadline(const RequestContext& ctx, const FetchScope& scope) {
+  constexpr std::chrono::milliseconds kWithoutSession{5000};
+  return ctx.received_at() + (scope.session_id == kNoFetchSession ? kWithoutSession : kNoRoomWait);
+}
+
 // Reads until there is enough, or something that cannot wait, or the time is over.
 // `access` is renewed after a wait, whose length the client chooses: READ may have been revoked.
 asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access, Terms terms,
@@ -245,24 +254,15 @@ asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access,
   std::optional<TimePoint> remote_deadline;
   MemoryTurn memory(ctx);
   while (true) {
-    if (memory.is_needed()) {
-      last |= !co_await memory.Wait(terms.deadline);
-      if (!access->has_all()) access.emplace(AccessOf(ctx));
-    }
+    if (memory.is_needed()) memory.Enqueue([] {});
     Look look = LookUp(ctx.broker(), *access, scope, terms);
     // A consumer that waits at the leader is told when another broker takes over.
     if (!look.has_followers && !terms.has_rack) terms.knows_followers = false;
     if (look.has_copies && !copies) copies.emplace(ctx, terms.limits);
     if (copies) co_await copies->Prepare(look.items);
     FetchPass pass(look.items, terms.limits);
-    if (pass.Run(engine::ReadTier::kMemory) == FetchPass::Progress::kNeedsThread) {
-      // The pass lives in this frame, which stays until the work is done.
-      auto work = [&pass, &ctx] {
-        const ThreadTime time(ctx);
-        return pass.Run(engine::ReadTier::kAll);
-      };
-      co_await ctx.broker().queues().log_dir(0).reads.Run(std::move(work), ClaimOf(ctx));
-    }
+    pass.TakeFrom(ctx.connection().cold_reads.get());
+    if (pass.Run() == FetchPass::Progress::kNeedsThread) co_await FinishFromDisks(ctx, pass);
     look.answers = pass.TakeAnswers();
     if (copies) last |= co_await copies->ReadMisses(look.items, look.answers);
     // Whatever the client's limits are, an empty response waits for a download.
@@ -273,10 +273,14 @@ asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access,
       remote_deadline =
           std::max(terms.deadline, ctx.broker().clock().Now() + RemoteFetchWait(ctx.broker()));
     }
-    const TimePoint deadline = awaits_download ? *remote_deadline : terms.deadline;
-    last = last || pass.must_answer() ||
-           (!awaits_download && pass.readable_bytes() >= terms.bytes_min);
-    if (memory.is_needed() && !last && !ctx.closed()) continue;
+    TimePoint deadline = awaits_download ? *remote_deadline : terms.deadline;
+    const bool awaits_disk = std::ranges::any_of(look.answers, &FetchedPartition::awaits_disk);
+    if (awaits_disk) deadline = std::max(deadline, DiskDeadline(ctx, scope));
+    const bool awaits_memory = pass.awaits_memory() || memory.is_needed();
+    if (awaits_memory) deadline = std::max(deadline, ctx.received_at() + kNoRoomWait);
+    const bool is_incomplete = awaits_download || awaits_disk || awaits_memory;
+    const std::size_t bytes_min = is_incomplete ? 1 : terms.bytes_min;
+    last = last || pass.must_answer() || pass.readable_bytes() >= bytes_min;
     if (last || ctx.broker().clock().Now() >= deadline || ctx.closed()) {
       if (copies) copies->Finish(look.items, look.answers);
       co_return look;
@@ -286,9 +290,17 @@ asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access,
     for (FetchedPartition& answer : look.answers) answer.view = {};  // parked, nothing is pinned
     if (!WatchAll(look, terms.limits.bound, waiter)) co_return look;
     if (!IsOfNow(look)) continue;
-    const TimePoint until = copies ? std::min(deadline, copies->NextPoll()) : deadline;
-    const FetchWaiter::Wake wake =
-        co_await waiter.Wait(terms.bytes_min - pass.readable_bytes(), until);
+    TimePoint until = copies ? std::min(deadline, copies->NextPoll()) : deadline;
+    if (awaits_memory) {
+      memory.Enqueue(waiter.Waker());
+    } else if (!awaits_disk) {
+      memory.Release();
+    }
+    if (awaits_disk) {
+      ctx.connection().cold_reads->WatchNews(waiter.Waker());
+      until = std::min(until, ctx.broker().clock().Now() + limits::kDiskWaitPollInterval);
+    }
+    const FetchWaiter::Wake wake = co_await waiter.Wait(bytes_min - pass.readable_bytes(), until);
     last = wake == FetchWaiter::Wake::kLost;
     if (!access->has_all()) access.emplace(AccessOf(ctx));
   }

@@ -42,8 +42,6 @@ bool IsBrokerClientId(std::string_view id) {
 }
 
 constexpr std::chrono::milliseconds kTooEarlyPause{50};
-// So long after their request, records are taken to be in memory still.
-constexpr std::chrono::milliseconds kStaysInPageCache{200};
 
 }  // namespace
 
@@ -401,7 +399,8 @@ asio::awaitable<void> Connection::WriteLoop(std::shared_ptr<Connection> self) {
       co_await c.output_.Wait();
       continue;
     }
-    if (c.responses_.oldest_received_at() < std::chrono::steady_clock::now() - kStaysInPageCache) {
+    if (c.responses_.oldest_received_at() <
+        std::chrono::steady_clock::now() - limits::kStaysInPageCache) {
       co_await LoadEvictedOutput(self);
       if (c.closed_) co_return;
     }

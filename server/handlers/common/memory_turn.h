@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <optional>
 
@@ -22,11 +23,14 @@ class MemoryTurn {
 
   bool is_needed() const { return account_ != nullptr && account_->must_wait(); }
 
+  // Takes the connection's place in the queue. `wake` runs when it has the memory, perhaps at once.
+  void Enqueue(std::function<void()> wake) { turn_.emplace(*account_, std::move(wake)); }
+  void Release() { turn_.reset(); }
   // Whether it has the memory. REQUIRES: is_needed().
   boost::asio::awaitable<bool> Wait(TimePoint deadline) {
     constexpr std::chrono::milliseconds kWaitMin{500};  // or some clients would spin
     const auto wakeup = std::make_shared<RequestWakeup>();
-    turn_.emplace(*account_, wakeup->Notifier());
+    Enqueue(wakeup->Notifier());
     co_return co_await wakeup->Wait(ctx_, std::max(deadline, Clock::System().Now() + kWaitMin));
   }
 

@@ -1,4 +1,6 @@
 target_sources(gneiss_server PRIVATE
+  ${CMAKE_CURRENT_SOURCE_DIR}/cold_reads.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/disk_fetch.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/fetch_pass.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/fetch_memory_budget.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/fetch_session.cc
@@ -12,6 +14,7 @@ target_sources(gneiss_server PRIVATE
 
 gneiss_test(fetch_test
   SOURCES
+    cold_reads_test.cc
     fetch_pass_test.cc
     fetch_pass_replica_test.cc
     fetch_memory_budget_test.cc

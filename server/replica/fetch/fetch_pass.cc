@@ -2,6 +2,7 @@
 #include "server/replica/fetch/fetch_pass.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "engine/api/joint_append.h"
@@ -92,10 +93,11 @@ FetchPass::FetchPass(std::span<const FetchItem> items, FetchLimits limits)
   }
 }
 
-FetchPass::Progress FetchPass::Run(engine::ReadTier tier) {
+FetchPass::Progress FetchPass::Run() {
   while (next_ < items_.size()) {
-    const Outcome outcome = ReadOne(items_[next_], tier, answers_[next_]);
-    if (outcome == Outcome::kRead) {
+    const Outcome outcome = ReadOne(items_[next_], answers_[next_]);
+    answers_[next_].awaits_disk = outcome == Outcome::kWouldBlock && skips_missing_;
+    if (outcome == Outcome::kRead || answers_[next_].awaits_disk) {
       // The records and the high watermark that were read may be those of the next leader.
       if (limits_.follower >= BrokerId(0) && answers_[next_].error == ErrorCode::kNone &&
           HasLeadershipEnded(items_[next_].partition->replicas)) {
@@ -111,8 +113,7 @@ FetchPass::Progress FetchPass::Run(engine::ReadTier tier) {
   return Progress::kDone;
 }
 
-FetchPass::Outcome FetchPass::ReadOne(const FetchItem& item, engine::ReadTier tier,
-                                      FetchedPartition& answer) {
+FetchPass::Outcome FetchPass::ReadOne(const FetchItem& item, FetchedPartition& answer) {
   if (item.error != ErrorCode::kNone) {
     answer.error = item.error;
     answer.aborted.emplace();  // as Kafka answers what it did not try to read
@@ -141,11 +142,11 @@ FetchPass::Outcome FetchPass::ReadOne(const FetchItem& item, engine::ReadTier ti
   const bool has_epochs = !item.may_be_ahead || limits_.bound == FetchBound::kLogEnd;
   const LeaderEpoch last = item.target->last_fetched_epoch;
   if (has_epochs && last >= LeaderEpoch(0)) {
-    const engine::PartitionLog& log = *item.partition->log;
-    const std::optional<engine::EpochEnd> end =
-        limits_.bound == FetchBound::kLogEnd ? log.EndOffsetForEpoch(last)
-                                             : engine::EndOfEpochForConsumer(log, last, tier);
-    if (!end) return Outcome::kWouldBlock;
+    const std::optional<engine::EpochEnd> end = EndOfLastEpoch(item);
+    if (!end) {
+      SetOffsets(offsets, answer);
+      return Outcome::kWouldBlock;
+    }
     if (!CheckEpochs(item, *end, offsets, answer)) return Outcome::kRead;
   }
   const Offset from = item.target->fetch_offset;
@@ -172,10 +173,7 @@ FetchPass::Outcome FetchPass::ReadOne(const FetchItem& item, engine::ReadTier ti
     }
     offsets = OffsetsOf(item);  // the replica hears at once of what has become safe by this
   }
-  answer.high_watermark = offsets.high_watermark;
-  answer.last_stable_offset = offsets.last_stable;
-  answer.log_start_offset = offsets.log_start;
-  if (limits_.bound == FetchBound::kLastStableOffset) answer.aborted.emplace();
+  SetOffsets(offsets, answer);
   if (item.preferred_replica >= BrokerId(0)) {
     answer.preferred_replica = item.preferred_replica;
     must_answer_ = true;
@@ -183,18 +181,32 @@ FetchPass::Outcome FetchPass::ReadOne(const FetchItem& item, engine::ReadTier ti
   }
   if (answer.diverging_epoch || from >= UpperBound(offsets)) return Outcome::kRead;
   const bool may_pause = limits_.follower >= BrokerId(0) && item.partition->replicas != nullptr;
-  return may_pause ? ReadForFollower(item, tier, offsets, answer)
-                   : ReadBatches(item, tier, offsets, answer);
+  return may_pause ? ReadForFollower(item, offsets, answer) : ReadBatches(item, offsets, answer);
 }
 
-FetchPass::Outcome FetchPass::ReadForFollower(const FetchItem& item, engine::ReadTier tier,
+void FetchPass::SetOffsets(const engine::LogOffsets& offsets, FetchedPartition& answer) const {
+  answer.high_watermark = offsets.high_watermark;
+  answer.last_stable_offset = offsets.last_stable;
+  answer.log_start_offset = offsets.log_start;
+  if (limits_.bound == FetchBound::kLastStableOffset) answer.aborted.emplace();
+}
+
+std::optional<engine::EpochEnd> FetchPass::EndOfLastEpoch(const FetchItem& item) const {
+  const engine::PartitionLog& log = *item.partition->log;
+  const LeaderEpoch last = item.target->last_fetched_epoch;
+  if (limits_.bound == FetchBound::kLogEnd) return log.EndOffsetForEpoch(last);
+  const auto end = engine::EndOfEpochForConsumer(log, last, engine::ReadTier::kMemory);
+  return end || cold_ == nullptr ? end : cold_->EndOfEpoch(log, item.target->fetch_offset, last);
+}
+
+FetchPass::Outcome FetchPass::ReadForFollower(const FetchItem& item,
                                               const engine::LogOffsets& offsets,
                                               FetchedPartition& answer) {
   const ReplicaSet& replicas = *item.partition->replicas;
   const TimePoint now = limits_.clock->Now();
   answer.pause = replicas.PauseOf(limits_.follower, now);
   if (answer.pause.count() > 0) return Outcome::kRead;
-  const Outcome outcome = ReadBatches(item, tier, offsets, answer);
+  const Outcome outcome = ReadBatches(item, offsets, answer);
   if (outcome == Outcome::kRead) replicas.CountSent(answer.view.bytes, now);
   if (item.partition->config->cleanup_compact) engine::RemoveGapBatches(answer.view);
   return outcome;
@@ -259,36 +271,86 @@ std::size_t FetchPass::ViewsMax() {
                     limits::kFetchViewsMax);
 }
 
-FetchPass::Outcome FetchPass::ReadBatches(const FetchItem& item, engine::ReadTier tier,
-                                          const engine::LogOffsets& offsets,
-                                          FetchedPartition& answer) {
-  const std::size_t left = limits_.bytes_max - std::min(bytes_, limits_.bytes_max);
-  std::size_t wanted = std::min(NotNegative(item.target->partition_max_bytes), left);
+ColdRead FetchPass::PlanRead(const FetchItem& item, const engine::LogOffsets& offsets) const {
+  std::size_t wanted = std::min(NotNegative(item.target->partition_max_bytes), bytes_left());
   if (limits_.follower >= BrokerId(0)) {
     // A Java follower appends a response to one segment, and refuses a larger one.
     wanted = std::min(wanted, NotNegative(item.partition->config->segment_bytes));
   }
+  return {.log = item.partition->log,
+          .from = item.target->fetch_offset,
+          .limits = {.bytes_max = wanted,
+                     .upper_bound = UpperBound(offsets),
+                     .at_least_one_batch = bytes_ == 0},
+          .before = offsets};
+}
+
+std::vector<ColdRead> FetchPass::Missing() const {
+  std::vector<ColdRead> reads;
+  std::map<int, std::size_t> by_log_dir;
+  for (const FetchItem& item : items_.subspan(next_)) {
+    if (item.error != ErrorCode::kNone) continue;
+    ColdRead read = PlanRead(item, OffsetsOf(item));
+    const bool needs_epoch = !item.may_be_ahead &&
+                             item.target->last_fetched_epoch >= LeaderEpoch(0) &&
+                             limits_.bound != FetchBound::kLogEnd && !EndOfLastEpoch(item);
+    if (needs_epoch) read.last_epoch = item.target->last_fetched_epoch;
+    const auto& replicas = item.partition->replicas;
+    const bool is_throttled = limits_.follower >= BrokerId(0) && replicas != nullptr &&
+                              replicas->PauseOf(limits_.follower, limits_.clock->Now()).count() > 0;
+    const bool has_records = read.from < read.limits.upper_bound && !is_throttled &&
+                             item.preferred_replica < BrokerId(0);
+    if (!reads.empty() && !needs_epoch && !has_records) continue;
+    read.log_dir = read.log->log_dir_index();
+    if (by_log_dir[read.log_dir]++ < views_max_) reads.push_back(std::move(read));
+  }
+  return reads;
+}
+
+// False: it needs a thread. It lowers the limits of `read` if the event loop has cut it short.
+bool FetchPass::TakeOrRead(ColdRead& read) {
+  if (auto taken =
+          cold_ != nullptr ? cold_->Take(*read.log, read.from, read.limits) : std::nullopt) {
+    taken->limits = read.limits;
+    read = std::move(*taken);
+    return true;
+  }
+  if (needs_thread_ || bytes_on_loop_ >= limits::kFetchBytesOnLoopMax) return false;
+  const std::size_t wanted = read.limits.bytes_max;
+  read.limits.tier = engine::ReadTier::kMemory;
+  read.limits.bytes_max = std::min(wanted, limits::kFetchBytesOnLoopMax - bytes_on_loop_);
+  read.Perform(limits_.account);
+  if (!read.view) return read.view.error().code != Errc::kWouldBlock;
+  bytes_on_loop_ += read.view->bytes;
+  return read.view->bytes > 0 || read.lacks_memory || read.limits.bytes_max == wanted;
+}
+
+FetchPass::Outcome FetchPass::ReadBatches(const FetchItem& item, const engine::LogOffsets& offsets,
+                                          FetchedPartition& answer) {
+  if (is_full_) return Outcome::kRead;
+  const std::size_t left = bytes_left();
+  ColdRead result = PlanRead(item, offsets);
+  const engine::ReadLimits& read = result.limits;
+  const std::size_t wanted = read.bytes_max;
   // The first partition with records always gives a batch, however small the limits are.
-  if (is_full_ || (wanted == 0 && bytes_ > 0)) return Outcome::kRead;
+  if (wanted == 0 && bytes_ > 0) return Outcome::kRead;
   if (views_ == views_max_) {
     must_answer_ = true;  // waiting for min_bytes would add nothing to it
     return Outcome::kRead;
   }
-  const Offset upper_bound = UpperBound(offsets);
-  engine::ReadLimits read{.bytes_max = wanted,
-                          .upper_bound = upper_bound,
-                          .at_least_one_batch = bytes_ == 0,
-                          .tier = tier};
-  if (tier == engine::ReadTier::kMemory) {
-    if (needs_thread_ || bytes_ >= limits::kFetchBytesOnLoopMax) return Outcome::kWouldBlock;
-    read.bytes_max = std::min(wanted, limits::kFetchBytesOnLoopMax - bytes_);
+  if (!TakeOrRead(result)) {
+    if (limits_.account == nullptr || !limits_.account->must_wait()) return Outcome::kWouldBlock;
+    awaits_memory_ = true;
+    return Outcome::kRead;
   }
-  Result<engine::ReadView> view = item.partition->log->Read(item.target->fetch_offset, read);
-  if (view && view->batches.empty() && read.at_least_one_batch &&
-      upper_bound < offsets.high_watermark)
-    view = engine::ReadGap(*item.partition->log, item.target->fetch_offset, read);
+  if (result.lacks_memory && bytes_ + result.view->bytes == 0) {
+    awaits_memory_ = true;
+    return Outcome::kRead;
+  }
+  Result<engine::ReadView>& view = result.view;
+  // An error of an earlier request's read may be about another log.
+  if (!view && result.before.reloads != offsets.reloads) return Outcome::kOutdated;
   if (!view) {
-    if (view.error().code == Errc::kWouldBlock) return Outcome::kWouldBlock;
     answer.awaits_download = view.error().code == Errc::kRemotePending;
     if (answer.awaits_download) return Outcome::kRead;
     answer = FetchedPartition();
@@ -298,8 +360,6 @@ FetchPass::Outcome FetchPass::ReadBatches(const FetchItem& item, engine::ReadTie
     Refuse(ToKafka(code == Errc::kCorrupt && is_replicated ? Errc::kStorage : code), answer);
     return Outcome::kRead;
   }
-  if (view->batches.empty() && read.bytes_max < wanted) return Outcome::kWouldBlock;
-  is_full_ = !ChargeView(limits_.account, *item.partition->log, bytes_ == 0, *view);
   answer.view = std::move(*view);
   const engine::BatchList& batches = answer.view.batches;
   const bool needs_aborted = answer.aborted && !batches.empty();
@@ -310,16 +370,17 @@ FetchPass::Outcome FetchPass::ReadBatches(const FetchItem& item, engine::ReadTie
   } else if (needs_aborted) {
     answer.aborted = std::move(answer.view.aborted);
   }
-  if (HasChangedUnderRead(item, offsets, lists_aborted)) return Outcome::kOutdated;
+  if (HasChangedUnderRead(item, result.before, lists_aborted)) return Outcome::kOutdated;
   bytes_ += answer.view.bytes;
   if (!batches.empty()) ++views_;
   const bool has_more =
-      batches.empty() ? !read.at_least_one_batch : OffsetBehind(batches.back()) < upper_bound;
+      batches.empty() ? !read.at_least_one_batch : OffsetBehind(batches.back()) < read.upper_bound;
   answer.readable_bytes = has_more ? std::max(answer.view.bytes, wanted) : answer.view.bytes;
   // Kafka fills the rest with a part of the next batch. Looking for a batch that fits instead would
   // cost a read of every other partition.
-  is_full_ |= has_more && !batches.empty() && read.bytes_max == left;
-  needs_thread_ = has_more && read.bytes_max < wanted;
+  is_full_ = result.lacks_memory || (has_more && !batches.empty() && read.bytes_max == left);
+  must_answer_ |= result.lacks_memory;
+  needs_thread_ |= has_more && read.bytes_max < wanted;
   readable_bytes_ += answer.readable_bytes;
   return Outcome::kRead;
 }

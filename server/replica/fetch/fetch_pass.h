@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <span>
 #include <utility>
 #include <vector>
 
+#include "server/replica/fetch/cold_reads.h"
 #include "server/replica/fetch/fetch_target.h"
 #include "server/replica/fetch/fetched_partition.h"
 #include "server/replica/partitions/partition_table.h"
-#include "server/replica/partitions/view_charge.h"
 #include "server/replica/replication/replica_set.h"
 
 namespace gneiss::server {
@@ -47,9 +48,9 @@ struct FetchItem {
   bool may_be_stale = false;       // a leader that this broker has not heard of may have more
 };
 
-// FetchPass reads the partitions of a fetch once, in their order, within its limits. It begins on
-// the event loop, where it may look into memtables only; what needs a file, or more work than a
-// loop should do at a stretch, it leaves to a reader thread, where it goes on from there.
+// FetchPass reads the partitions of a fetch once, in their order, within its limits. It runs on
+// the event loop, where it reads only memory. What needs a disk, or more work than a loop should do
+// at a stretch, it takes from ColdReads.
 // Threads: one at a time.
 class FetchPass {
  public:
@@ -57,8 +58,16 @@ class FetchPass {
   FetchPass(std::span<const FetchItem> items, FetchLimits limits);
 
   enum class Progress { kDone, kNeedsThread };
-  // Reads on. kNeedsThread is returned for ReadTier::kMemory only.
-  Progress Run(engine::ReadTier tier);
+  // Reads on, up to a partition for which it has no result yet.
+  Progress Run();
+  // The reads of that partition and of those after it.
+  std::vector<ColdRead> Missing() const;
+  void TakeFrom(ColdReads* reads) { cold_ = reads; }
+  // From now on such a partition gets FetchedPartition::awaits_disk.
+  void SkipMissing() { skips_missing_ = true; }
+
+  const FetchLimits& limits() const { return limits_; }
+  std::size_t bytes_left() const { return limits_.bytes_max - std::min(bytes_, limits_.bytes_max); }
 
   std::vector<FetchedPartition> TakeAnswers() { return std::move(answers_); }
   // Counted as Kafka counts them: up to the byte limits, even where a batch did not fit.
@@ -67,6 +76,8 @@ class FetchPass {
   // diverging epoch, another broker to be asked. Partitions that are unknown do not count, they let
   // the others wait.
   bool must_answer() const { return must_answer_; }
+  // A read was left out, since the account must wait.
+  bool awaits_memory() const { return awaits_memory_; }
 
  private:
   enum class Outcome {
@@ -74,11 +85,15 @@ class FetchPass {
     kWouldBlock,
     kOutdated,  // what was read has gone from the log meanwhile
   };
-  Outcome ReadOne(const FetchItem& item, engine::ReadTier tier, FetchedPartition& answer);
-  Outcome ReadForFollower(const FetchItem& item, engine::ReadTier tier,
-                          const engine::LogOffsets& offsets, FetchedPartition& answer);
-  Outcome ReadBatches(const FetchItem& item, engine::ReadTier tier,
-                      const engine::LogOffsets& offsets, FetchedPartition& answer);
+  Outcome ReadOne(const FetchItem& item, FetchedPartition& answer);
+  Outcome ReadForFollower(const FetchItem& item, const engine::LogOffsets& offsets,
+                          FetchedPartition& answer);
+  Outcome ReadBatches(const FetchItem& item, const engine::LogOffsets& offsets,
+                      FetchedPartition& answer);
+  ColdRead PlanRead(const FetchItem& item, const engine::LogOffsets& offsets) const;
+  bool TakeOrRead(ColdRead& read);
+  std::optional<engine::EpochEnd> EndOfLastEpoch(const FetchItem& item) const;
+  void SetOffsets(const engine::LogOffsets& offsets, FetchedPartition& answer) const;
   engine::LogOffsets OffsetsOf(const FetchItem& item) const;
   Offset UpperBound(const engine::LogOffsets& offsets) const;
   bool CheckEpochs(const FetchItem& item, const engine::EpochEnd& end,
@@ -95,12 +110,16 @@ class FetchPass {
   std::vector<FetchedPartition> answers_;  // one per item
   std::size_t next_ = 0;                   // the item to be read next
   std::size_t bytes_ = 0;
+  std::size_t bytes_on_loop_ = 0;
   bool is_full_ = false;       // the limit of the response has held a batch back
   bool needs_thread_ = false;  // so has the limit of an event loop
   const std::size_t views_max_ = ViewsMax();
   std::size_t views_ = 0;
   std::size_t readable_bytes_ = 0;
   bool must_answer_ = false;
+  ColdReads* cold_ = nullptr;
+  bool awaits_memory_ = false;
+  bool skips_missing_ = false;
 };
 
 }  // namespace gneiss::server

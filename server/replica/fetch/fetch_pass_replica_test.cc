@@ -41,7 +41,7 @@ class FetchPassReplicaTest : public ::testing::Test {
         std::make_shared<Partition>(Partition{
             {}, {}, kEpoch, log_, std::make_shared<TopicConfig>(), nullptr, true, replicas_})};
     FetchPass pass({&item, 1}, limits);
-    pass.Run(engine::ReadTier::kAll);
+    pass.Run();
     return std::move(pass.TakeAnswers().front());
   }
   FetchedPartition FetchAsFollower(int offset, int last_epoch, int log_start) {

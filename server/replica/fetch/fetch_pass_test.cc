@@ -14,7 +14,6 @@
 namespace gneiss::server {
 namespace {
 
-using engine::ReadTier;
 using testing::FakePartitionLog;
 
 constexpr std::size_t kMegabyte = std::size_t{1} << 20;
@@ -35,8 +34,12 @@ class FetchPassTest : public ::testing::Test {
     items_.clear();
     for (std::size_t i = 0; i < logs_.size(); ++i) items_.push_back(Item(i));
     FetchPass pass(items_, limits);
-    needed_thread_ = pass.Run(ReadTier::kMemory) == FetchPass::Progress::kNeedsThread;
-    if (needed_thread_) EXPECT_EQ(pass.Run(ReadTier::kAll), FetchPass::Progress::kDone);
+    const auto cold = std::make_shared<ColdReads>();
+    pass.TakeFrom(cold.get());
+    for (needed_thread_ = false; pass.Run() == FetchPass::Progress::kNeedsThread;
+         needed_thread_ = true)
+      cold->Start(pass.Missing(),
+                  {.bytes_max = pass.bytes_left(), .submit = [](int, auto run) { run(false); }});
     readable_ = pass.readable_bytes();
     must_answer_ = pass.must_answer();
     return pass.TakeAnswers();

@@ -81,10 +81,14 @@ void FetchWaiter::Watch(std::shared_ptr<engine::PartitionLog> log, Offset seen,
   }
 }
 
-void FetchWaiter::WatchRemote(const engine::PartitionLog& log, Offset from) {
-  const auto wake = [weak = std::weak_ptr(signal_)] {
+std::function<void()> FetchWaiter::Waker() const {
+  return [weak = std::weak_ptr(signal_)] {
     if (const auto signal = weak.lock()) signal->Call(kDownloaded);
   };
+}
+
+void FetchWaiter::WatchRemote(const engine::PartitionLog& log, Offset from) {
+  const std::function<void()> wake = Waker();
   if (!log.WatchRemote(from, wake)) wake();
 }
 

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -36,6 +37,9 @@ class FetchWaiter {
 
   // Adds a log whose read at `from` has to wait for tiered storage. That ends with kRead.
   void WatchRemote(const engine::PartitionLog& log, Offset from);
+
+  // A function for any thread that ends the wait with kRead.
+  std::function<void()> Waker() const;
 
   enum class Wake {
     kRead,    // the logs grew by `bytes` at least, or by what cannot be counted upon the loop

@@ -29,6 +29,7 @@ struct FetchedPartition {
   // Of a replica that is out of sync: so long it gets no records, which others have had enough of.
   std::chrono::milliseconds pause{0};
   bool awaits_download = false;  // from tiered storage
+  bool awaits_disk = false;      // it has records, which are still being read
 };
 
 }  // namespace gneiss::server

@@ -9,9 +9,10 @@
 #include <utility>
 
 #include "protocol/base/clock.h"
+#include "server/base/limits.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
-#include "server/net/dispatch/claim.h"
+#include "server/replica/fetch/disk_fetch.h"
 #include "server/replica/fetch/feed_wait.h"
 #include "server/replica/fetch/fetch_session_cache.h"
 #include "server/replica/replication/replica_set.h"
@@ -51,11 +52,12 @@ asio::awaitable<FollowerRead> LookAtDue(RequestContext& ctx, std::vector<FetchTa
                               .bytes_max = bytes_max,
                               .replica = looker.tells_progress ? &looker.replica : nullptr,
                               .follower = looker.replica.id});
-  if (pass.Run(engine::ReadTier::kMemory) == FetchPass::Progress::kNeedsThread) {
-    auto work = [&pass] { return pass.Run(engine::ReadTier::kAll); };
-    co_await ctx.broker().queues().log_dir(0).reads.Run(std::move(work), ClaimOf(ctx));
-  }
+  pass.TakeFrom(ctx.connection().cold_reads.get());
+  if (pass.Run() == FetchPass::Progress::kNeedsThread) co_await FinishFromDisks(ctx, pass);
   look.answers = pass.TakeAnswers();
+  for (FetchedPartition& answer : look.answers) {
+    if (answer.awaits_disk) answer.pause = limits::kDiskWaitPollInterval;  // so it stays due
+  }
   co_return look;
 }
 
@@ -118,6 +120,8 @@ asio::awaitable<FollowerRead> AwaitNews(RequestContext& ctx, ReplicaFeed& feed,
     if (news == News::kWatermark) terms.deadline = std::min(terms.deadline, now + kNewsPatience);
     const auto time =
         std::min<std::chrono::nanoseconds>(terms.deadline - now, ShortestPause(*look));
+    if (std::ranges::any_of(look->answers, &FetchedPartition::awaits_disk))
+      ctx.connection().cold_reads->WatchNews(feed.Waker());
     look.reset();  // parked, nothing is pinned
     co_await WaitForNews(ctx, feed, turn, time);
     look = co_await LookAtDue(ctx, feed.Due(turn), terms.bytes_max,

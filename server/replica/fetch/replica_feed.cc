@@ -57,6 +57,12 @@ ReplicaFeed::~ReplicaFeed() {
   for (const auto& [key, entry] : entries_) StopWatching(*entry);
 }
 
+std::function<void()> ReplicaFeed::Waker() const {
+  return [weak = std::weak_ptr(calls_)] {
+    if (const auto calls = weak.lock()) calls->Add(nullptr);
+  };
+}
+
 void ReplicaFeed::SetFenced(bool is_fenced) {
   const MutexLock lock(mutex_);
   if (std::exchange(is_fenced_, is_fenced) && !is_fenced) looked_for_missed_ = {};
@@ -128,7 +134,9 @@ void ReplicaFeed::FindMissed(TimePoint now) {
 
 void ReplicaFeed::TakeCalls() {
   std::vector<EntryPtr> called = calls_->Take();
-  std::erase_if(called, [](const EntryPtr& entry) { return std::exchange(entry->is_due, true); });
+  std::erase_if(called, [](const EntryPtr& entry) {
+    return entry == nullptr || std::exchange(entry->is_due, true);
+  });
   // Before those that had records last time: one that always has some cannot starve the others.
   due_.insert(due_.begin(), std::make_move_iterator(called.begin()),
               std::make_move_iterator(called.end()));

@@ -79,6 +79,8 @@ class ReplicaFeed {
     return calls_->Listen(turn, std::move(wake));
   }
   void StopListening(Turn turn) { calls_->StopListening(turn); }
+  // A function for any thread that counts as a log's call.
+  std::function<void()> Waker() const;
 
  private:
   struct Entry {

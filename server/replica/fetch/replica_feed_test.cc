@@ -84,7 +84,7 @@ class ReplicaFeedTest : public ::testing::Test {
                            .bytes_max = bytes_max,
                            .replica = &who,
                            .follower = who.id});
-    EXPECT_EQ(pass.Run(engine::ReadTier::kAll), FetchPass::Progress::kDone);
+    EXPECT_EQ(pass.Run(), FetchPass::Progress::kDone);
     answers_ = pass.TakeAnswers();
     return feed_.Judge(turn_, items, answers_);
   }

@@ -269,7 +269,7 @@ std::optional<FetchedPartition> Broker::Read(const PartitionPtr& partition,
   limits.bytes_max = SIZE_MAX;
   limits.clock = &world_.time;
   FetchPass pass({&item, 1}, limits);
-  pass.Run(engine::ReadTier::kAll);
+  pass.Run();
   if (incarnation != process_.incarnation) return std::nullopt;
   return std::move(pass.TakeAnswers().front());
 }

@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <boost/asio/awaitable.hpp>
+
+#include "server/net/dispatch/request_context.h"
+#include "server/replica/fetch/fetch_pass.h"
+
+namespace gneiss::server {
+
+// Completes a pass that needs a thread, with the connection's ColdReads. Partitions whose disk
+// takes too long get FetchedPartition::awaits_disk. Throws WorkDropped if the client has left.
+boost::asio::awaitable<void> FinishFromDisks(RequestContext& ctx, FetchPass& pass);
+
+}  // namespace gneiss::server
