@@ -130,7 +130,8 @@ BrokerImpl::BrokerImpl(BrokerOptions options, engine::FoundData found_data)
           .server = *this,
           .clock = Clock::System(),
           .apis = ServedApis(),
-          .request_memory = std::make_shared<MemoryBudget>(RequestMemory(config_, memory_plan_)),
+          .request_memory = std::make_shared<MemoryBudget>(
+              RequestMemory(config_, memory_plan_), ProcessMemory::Own(), config_.log_dirs.size()),
           .response_copy_memory = std::make_shared<MemoryBudget>(memory_plan_.answers / 2),
           .complaints = complaints_,
           .tasks = tasks_,
@@ -140,7 +141,9 @@ BrokerImpl::BrokerImpl(BrokerOptions options, engine::FoundData found_data)
           .failed_login_delay = config_.failed_login_delay,
           .serves_peers_only = &serves_peers_only_,
           .pause_detector = &pause_detector_,
-          .response_memory = std::make_shared<ResponseMemory>(memory_plan_.answers)},
+          .response_memory = std::make_shared<ResponseMemory>(memory_plan_.answers),
+          .replica_request_memory =
+              std::make_shared<MemoryBudget>(LimitsOf(config_).request_bytes_max)},
       loops_(MakeLoops(EventLoops(config_, options.event_loops))),
       work_loops_(tasks_, ServedApis(),
                   {.loops = std::max<std::size_t>(3, loops_.size() / 2),
@@ -593,6 +596,10 @@ std::vector<QueueStats> BrokerImpl::Queues() const {
   std::vector<QueueStats> stats = queues_.Stats();
   work_loops_.AddStatsTo(stats);
   stats.push_back(connection_services_.response_memory->Stats());
+  MemoryBudget& requests = *connection_services_.request_memory;
+  stats.push_back(requests.waits().Stats("request_memory", clock().Now()));
+  for (int dir = 0; const auto& path : config_.log_dirs)
+    stats.emplace_back(requests.backlogs().StatsOf(dir++)).owner = path;
   if (colocated_ != nullptr) std::ranges::move(colocated_->Queues(), std::back_inserter(stats));
   return stats;
 }

@@ -309,6 +309,27 @@ void DropRefused(std::vector<Batch>& batches) {
   });
 }
 
+// Counts the request's memory for each of its log directories, until that has written its batches.
+// False: one of them is stalled, and would take the memory of the others.
+bool HoldForLogDirs(RequestContext& ctx, std::vector<Batch>& batches) {
+  if (ctx.frame_bytes() < limits::kReadAheadBytes) return true;
+  using Owners = std::vector<std::shared_ptr<const void>>;
+  std::vector<std::shared_ptr<Owners>> by_dir(ctx.broker().config().log_dirs.size());
+  for (Batch& batch : batches) {
+    const int dir = by_dir.size() > 1 ? batch.partition->log->log_dir_index() : 0;
+    std::shared_ptr<Owners>& owners = by_dir[static_cast<std::size_t>(dir)];
+    if (owners == nullptr) {
+      const RequestContext::LogDirHold hold = ctx.HoldForLogDir(dir);
+      if (!hold) return false;
+      owners = std::make_shared<Owners>(1, *hold);
+    }
+    SharedBytes& records = (*batch.validated)->records;
+    if (owners->back() != records.owner()) owners->push_back(records.owner());
+    records = SharedBytes(owners, records.view());
+  }
+  return true;
+}
+
 std::optional<std::string> FirstError(const ProduceResponse& response) {
   for (const ProduceResponse::TopicProduceResponse& topic : response.responses) {
     for (const ProduceAnswer& answer : topic.partition_responses) {
@@ -351,6 +372,13 @@ std::shared_ptr<Appends> BeginAppends(RequestContext& ctx, const ProduceRequest&
                                       std::vector<Batch>& batches,
                                       std::optional<ReplicaWait>& wait) {
   DropRefused(batches);
+  if (!HoldForLogDirs(ctx, batches)) {
+    // After an error code, the connection's next request would overtake this one's retry.
+    ctx.CloseConnection(
+        "a log directory of its Produce is stalled, and has no request memory left");
+    batches.clear();
+    return Appends::Create(0);
+  }
   if (ctx.broker().upstream() != nullptr) DropOvertaking(ctx, batches);
   std::shared_ptr<Appends> appends = Append(ctx, request.acks, batches, wait);
   if (wait) wait->Begin(ReplicaTime(request.timeout_ms, batches));

@@ -8,7 +8,8 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/memory_budget.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/response_queue.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/send_buffer.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/work_loops.cc)
+  ${CMAKE_CURRENT_SOURCE_DIR}/work_loops.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/write_backlogs.cc)
 target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/complaint_log.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/connection_counts.cc
@@ -26,6 +27,6 @@ gneiss_test(server_net_test
           connection_counts_test.cc connection_test.cc fragment_writer_test.cc handshakes_test.cc
           listener_set_test.cc listener_test.cc listening_sockets_test.cc memory_budget_test.cc
           response_queue_test.cc slow_reader_test.cc tls_test.cc work_loops_test.cc
-          proxy_protocol_test.cc
+          proxy_protocol_test.cc write_backlogs_test.cc
   DEPS gneiss_server_testing)
 gneiss_test(port_offer_test SOURCES port_offer_test.cc DEPS gneiss_server)

@@ -294,7 +294,9 @@ void Connection::Finish(Request& request, Status served, wire::Writer& out) {
   std::erase(in_flight_, &request);
   if (!request.admitted()) --unadmitted_;
   request.NoteAnswer();
-  is_replica_ = info_.is_replica;
+  if (info_.is_replica && !std::exchange(is_replica_, true) &&
+      services_.replica_request_memory != nullptr)
+    reader_.set_budget(services_.replica_request_memory);
   if (request.was_large()) {
     large_api_ = &request.api();
   } else if (large_api_ == &request.api()) {

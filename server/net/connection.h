@@ -65,6 +65,7 @@ struct ConnectionServices {
   const std::atomic<bool>* serves_peers_only = nullptr;
   const PauseDetector* pause_detector = nullptr;      // after one all requests wait for a moment
   std::shared_ptr<ResponseMemory> response_memory{};  // null: without a bound
+  std::shared_ptr<MemoryBudget> replica_request_memory{};  // null: followers share the clients'
 };
 
 // Connection serves one client's socket.

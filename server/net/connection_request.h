@@ -62,6 +62,10 @@ class Connection::Request final : public RequestContext {
   void CloseConnection(std::string reason) override { close_reason_ = std::move(reason); }
   void CloseAfterResponse(std::string reason) override { last_reason_ = std::move(reason); }
   void LetNextBegin() override;
+  LogDirHold HoldForLogDir(int index) override {
+    const auto frame = buffer_.lock();
+    return frame != nullptr ? connection_.reader_.HoldForLogDir(frame, index) : nullptr;
+  }
   void Pause(std::chrono::milliseconds time) override { pause_ = std::max(pause_, time); }
   std::chrono::milliseconds pause() const override { return pause_; }
   std::optional<std::chrono::nanoseconds> TakeThreadTime() override {
@@ -121,6 +125,7 @@ class Connection::Request final : public RequestContext {
   RequestTime time_;
   std::chrono::milliseconds pause_{0};
   wire::Reader body_;
+  const std::weak_ptr<FrameReader::FrameBuffer> buffer_ = connection_.reader_.TakeBuffer();
   ResponseQueue::Slot slot_ = 0;
   bool admitted_ = false;
   bool suppressed_ = false;

@@ -53,6 +53,7 @@ class DetachedRequest final : public RequestContext,
   void LetNextBegin() override {
     boost::asio::post(origin_.executor(), [&origin = origin_] { origin.LetNextBegin(); });
   }
+  LogDirHold HoldForLogDir(int index) override { return origin_.HoldForLogDir(index); }
   void SuppressResponse() override { origin_.SuppressResponse(); }
   void CloseConnection(std::string reason) override { origin_.CloseConnection(std::move(reason)); }
   void CloseAfterResponse(std::string reason) override {

@@ -13,8 +13,10 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "protocol/api_keys.h"
 #include "protocol/base/big_endian.h"
 #include "protocol/frame.h"
+#include "server/base/loops/client_presence.h"
 #include "server/net/foreign_protocol.h"
 
 namespace gneiss::server {
@@ -30,6 +32,11 @@ class FrameReader::FrameBuffer {
   FrameBuffer(const FrameBuffer&) = delete;
   FrameBuffer& operator=(const FrameBuffer&) = delete;
   ~FrameBuffer() { std::free(data_); }
+
+  MemoryBudget& budget() const { return charge_.budget(); }
+  int expected_log_dir() const { return expected_log_dir_; }
+  void set_expected_log_dir(int index) { expected_log_dir_ = index; }
+  WriteBacklogs::LogDirs AddLogDir(int index) { return log_dirs_ |= WriteBacklogs::BitOf(index); }
 
   bool complete() const { return filled_ == size_; }
   std::span<const std::byte> bytes() const { return {data_, filled_}; }
@@ -48,7 +55,7 @@ class FrameReader::FrameBuffer {
   bool TryGrow() {
     const std::size_t charge =
         std::min(size_, std::max(limits::kFrameChargeStep, charge_.bytes() * 2));
-    if (!charge_.TryGrowTo(charge)) return false;
+    if (!charge_.TryGrowTo(charge, expected_log_dir_)) return false;
     const std::size_t capacity = std::max(charge, std::min(size_, limits::kFrameWholeBytesMax));
     if (capacity > capacity_) {
       void* grown = std::realloc(data_, capacity);
@@ -62,6 +69,8 @@ class FrameReader::FrameBuffer {
  private:
   const std::size_t size_;
   Reservation charge_;
+  int expected_log_dir_ = WriteBacklogs::kUnknown;
+  WriteBacklogs::LogDirs log_dirs_ = 0;
   std::byte* data_ = nullptr;
   std::size_t capacity_ = 0;
   std::size_t filled_ = 0;
@@ -129,6 +138,13 @@ asio::awaitable<Status> FrameReader::FillReadAhead() {
 
 asio::awaitable<Result<SharedBytes>> FrameReader::ReadLarge(std::size_t size) {
   auto frame = std::make_shared<FrameBuffer>(size, budget_);
+  while (read_ahead().size() < sizeof(std::int16_t))
+    GNEISS_CO_RETURN_IF_ERROR(co_await FillReadAhead());
+  if (LoadBigEndian<std::int16_t>(read_ahead().data()) ==
+      std::to_underlying(protocol::ApiKey::kProduce)) {
+    if (MustAwaitLogDir(*frame)) GNEISS_CO_RETURN_IF_ERROR(co_await AwaitLogDir(*frame));
+    last_produce_ = frame;
+  }
   frame_began_ = std::chrono::steady_clock::now();
   while (!frame->complete()) {
     if (frame->room().empty()) GNEISS_CO_RETURN_IF_ERROR(co_await MakeRoom(*frame));
@@ -145,8 +161,58 @@ asio::awaitable<Result<SharedBytes>> FrameReader::ReadLarge(std::size_t size) {
     frame->Fill(count);
   }
   frame_began_.reset();
+  last_buffer_ = frame;
   const std::span<const std::byte> bytes = frame->bytes();
   co_return SharedBytes(std::move(frame), bytes);
+}
+
+std::optional<std::shared_ptr<const void>> FrameReader::HoldForLogDir(
+    const std::shared_ptr<FrameBuffer>& frame, int index) {
+  struct Hold {
+    Hold(std::shared_ptr<FrameBuffer> held, int dir)
+        : buffer(std::move(held)), entry(buffer->budget().backlogs(), dir, buffer->charged()) {}
+    std::shared_ptr<FrameBuffer> buffer;  // keeps the budget alive
+    WriteBacklogs::Entry entry;
+  };
+  MemoryBudget& budget = frame->budget();
+  if (index >= budget.backlogs().count()) return nullptr;
+  if (budget.backlogs().IsOverfull(index, budget.limit())) return std::nullopt;
+  last_log_dirs_ = frame->AddLogDir(index);
+  return std::make_shared<Hold>(frame, index);
+}
+
+bool FrameReader::MustAwaitLogDir(FrameBuffer& frame) const {
+  const WriteBacklogs& backlogs = frame.budget().backlogs();
+  if (backlogs.count() == 0) return false;
+  const bool is_pipelined = !last_produce_.expired();
+  frame.set_expected_log_dir(backlogs.Expect(last_log_dirs_, is_pipelined));
+  // A producer of little does not wait for its share with those of much, unless the disk is
+  // stalled.
+  return backlogs.HasShare(frame.expected_log_dir(), is_pipelined, frame.budget().limit()) &&
+         (is_pipelined || frame.uncharged() > MemoryBudget::kSmallBytes ||
+          backlogs.AgeOf(frame.expected_log_dir()) >= WriteBacklogs::kStalled);
+}
+
+asio::awaitable<Status> FrameReader::AwaitLogDir(FrameBuffer& frame) {
+  WriteBacklogs& backlogs = frame.budget().backlogs();
+  const int dir = frame.expected_log_dir();
+  const TimePoint began = Clock::System().Now();
+  const WaitList::Wait wait(backlogs.waiting(dir), Clock::System());
+  while (MustAwaitLogDir(frame)) {
+    const TimePoint::duration waited = std::min(Clock::System().Now() - began, backlogs.AgeOf(dir));
+    if (waited > limits::kMemoryWaitMax)
+      co_return Fail(Errc::kResourceExhausted,
+                     "its log directory does not write the earlier requests");
+    asio::steady_timer timer(
+        socket_.get_executor(),
+        std::chrono::milliseconds(2) +
+            (std::min<TimePoint::duration>(backlogs.AgeOf(dir), WriteBacklogs::kHung) / 64));
+    co_await timer.async_wait(asio::as_tuple(asio::use_awaitable));
+    // Only a reset counts: a client that has closed in order may have sent this with acks=0.
+    if (ClientPresence(socket_.native_handle()).HasLeft(limits::kMemoryPollInterval))
+      co_return Fail(Errc::kShuttingDown, "closed");
+  }
+  co_return Status();
 }
 
 // Waits by looking again: a used-up budget is an emergency, and a queue of waiters would have to be
@@ -154,20 +220,22 @@ asio::awaitable<Result<SharedBytes>> FrameReader::ReadLarge(std::size_t size) {
 asio::awaitable<Status> FrameReader::MakeRoom(FrameBuffer& frame) {
   if (frame.TryGrow()) co_return Status();
   const std::size_t held = frame.charged();
-  budget_->BeginWait(held);
+  MemoryBudget& budget = frame.budget();
+  const WaitList::Wait wait(budget.waits(), Clock::System());
+  budget.BeginWait(held);
   // The time in which it may not send does not count against the peer.
   const TimePoint began = std::chrono::steady_clock::now();
   const TimePoint::duration spent = began - *std::exchange(frame_began_, std::nullopt);
   const auto try_again = [&frame, began] { return frame.TryGrow() || frame.TryOverdraw(began); };
   bool grown = try_again();
   while (!grown && socket_.is_open() &&
-         !budget_->IsHopeless(frame.uncharged(), began, limits::kMemoryWaitMax)) {
+         !budget.IsHopeless(frame.uncharged(), began, limits::kMemoryWaitMax)) {
     asio::steady_timer timer(socket_.get_executor(), limits::kMemoryPollInterval);
     co_await timer.async_wait(asio::as_tuple(asio::use_awaitable));
     grown = try_again();
   }
   frame_began_ = std::chrono::steady_clock::now() - spent;
-  budget_->EndWait(held);
+  budget.EndWait(held);
   if (grown) co_return Status();
   if (!socket_.is_open()) co_return Fail(Errc::kShuttingDown, "closed");
   co_return Fail(Errc::kResourceExhausted,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <cstddef>
 #include <memory>
 #include <optional>
@@ -46,7 +47,15 @@ class FrameReader {
   void NoteRead(std::size_t count);
   std::optional<SharedBytes> TakeBuffered();
 
-  // Holds from the next frame on.
+  class FrameBuffer;
+  // Of the frame that was returned last, once. Expired if that was not charged.
+  std::weak_ptr<FrameBuffer> TakeBuffer() { return std::move(last_buffer_); }
+  // See RequestContext::HoldForLogDir. Any thread.
+  std::optional<std::shared_ptr<const void>> HoldForLogDir(
+      const std::shared_ptr<FrameBuffer>& frame, int index);
+
+  // These hold from the next frame on.
+  void set_budget(const std::shared_ptr<MemoryBudget>& budget) { budget_ = budget; }
   void set_frame_bytes_max(std::size_t bytes) { frame_bytes_max_ = bytes; }
   void set_allows_empty(bool allows) { allows_empty_ = allows; }  // a bare SASL token may be
 
@@ -56,14 +65,14 @@ class FrameReader {
   std::optional<TimePoint> frame_began() const { return frame_began_; }
 
  private:
-  class FrameBuffer;
-
   std::span<const std::byte> read_ahead() const {
     return std::span(read_ahead_).subspan(begin_, end_ - begin_);
   }
   Result<std::size_t> CheckSize(std::span<const std::byte, 4> prefix) const;
   asio::awaitable<Status> FillReadAhead();
   asio::awaitable<Result<SharedBytes>> ReadLarge(std::size_t size);
+  bool MustAwaitLogDir(FrameBuffer& frame) const;
+  asio::awaitable<Status> AwaitLogDir(FrameBuffer& frame);
   asio::awaitable<Status> MakeRoom(FrameBuffer& frame);
   asio::awaitable<Result<std::size_t>> ReadSome(std::span<std::byte> into);
   asio::awaitable<Result<std::size_t>> ReadByTls(std::span<std::byte> into);
@@ -72,7 +81,9 @@ class FrameReader {
   TlsStream* const tls_;
   std::size_t frame_bytes_max_;
   bool allows_empty_ = false;
-  const std::shared_ptr<MemoryBudget> budget_;
+  std::shared_ptr<MemoryBudget> budget_;
+  std::weak_ptr<FrameBuffer> last_buffer_, last_produce_;
+  std::atomic<WriteBacklogs::LogDirs> last_log_dirs_ = 0;
   TimePoint last_read_;
   std::optional<TimePoint> frame_began_;
   std::array<std::byte, limits::kReadAheadBytes> read_ahead_;  // [begin_, end_) is unread

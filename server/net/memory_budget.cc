@@ -67,10 +67,12 @@ bool MemoryBudget::TryOverdraw(std::size_t bytes, TimePoint since) {
   return true;
 }
 
-bool Reservation::TryGrowTo(std::size_t bytes) {
+bool Reservation::TryGrowTo(std::size_t bytes, int log_dir) {
   if (bytes <= bytes_) return true;
   const bool is_small = bytes <= MemoryBudget::kSmallBytes;
-  if (!budget_->TryReserve(bytes - bytes_, is_small ? budget_->most_ : budget_->limit())) {
+  const std::size_t limit = is_small ? budget_->most_ : budget_->limit();
+  if (!budget_->TryReserve(bytes - bytes_, limit) &&
+      !budget_->TryReserve(bytes - bytes_, limit + budget_->backlogs_.StalledBytes(log_dir))) {
     return false;
   }
   bytes_ = bytes;

@@ -8,6 +8,7 @@
 
 #include "protocol/base/clock.h"
 #include "protocol/base/process_memory.h"
+#include "server/net/write_backlogs.h"
 
 namespace gneiss::server {
 
@@ -20,8 +21,12 @@ class MemoryBudget {
   // until the last one has come.
   static constexpr std::size_t kSmallBytes = std::size_t{32} << 10;
 
-  explicit MemoryBudget(std::size_t bytes, ProcessMemory& process = ProcessMemory::Own())
-      : most_(bytes), process_(process) {}
+  explicit MemoryBudget(std::size_t bytes, ProcessMemory& process = ProcessMemory::Own(),
+                        std::size_t log_dirs = 0)
+      : most_(bytes), process_(process), backlogs_(log_dirs, Clock::System()) {}
+
+  WriteBacklogs& backlogs() { return backlogs_; }
+  WaitList& waits() { return waits_; }  // for the metrics
 
   // Who cannot go on without memory says so, with what it holds, and says when it can.
   void BeginWait(std::size_t held);
@@ -44,6 +49,8 @@ class MemoryBudget {
 
   const std::size_t most_;
   ProcessMemory& process_;
+  WriteBacklogs backlogs_;
+  WaitList waits_;
   std::atomic<std::size_t> used_ = 0;
   std::atomic<std::size_t> waiting_ = 0;
   std::atomic<std::size_t> held_by_waiting_ = 0;
@@ -61,9 +68,10 @@ class Reservation {
     if (bytes_ > 0) budget_->Release(bytes_);
   }
 
+  MemoryBudget& budget() const { return *budget_; }
   std::size_t bytes() const { return bytes_; }
-  // False, and unchanged, if the budget lacks the difference.
-  bool TryGrowTo(std::size_t bytes);
+  // False, and unchanged, if the budget lacks the difference. `log_dir`: WriteBacklogs::Expect.
+  bool TryGrowTo(std::size_t bytes, int log_dir = WriteBacklogs::kUnknown);
   // For one that waits since `since`: beyond the limit, if nobody is going to give anything back.
   bool TryOverdrawTo(std::size_t bytes, TimePoint since);
 

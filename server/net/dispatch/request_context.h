@@ -92,6 +92,11 @@ class RequestContext {
   // be taken up before this one is answered. Called by Produce after its batches are enqueued.
   virtual void LetNextBegin() = 0;
 
+  // Counts the request's memory for a log directory as long as the result lives, which is null for
+  // a small request. Nothing: the directory is stalled, and has no memory left.
+  using LogDirHold = std::optional<std::shared_ptr<const void>>;
+  virtual LogDirHold HoldForLogDir(int /*index*/) { return nullptr; }
+
   // This request gets no response (Produce with acks=0).
   virtual void SuppressResponse() = 0;
   // Closes the connection once the handler returns; its response is not sent. One log line.
