@@ -2,6 +2,7 @@
 #include "server/replica/replication/replica_fetcher.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 
 #include <glog/logging.h>
@@ -30,6 +31,8 @@ constexpr std::chrono::milliseconds kFirstReconnectPause{50};
 constexpr std::chrono::milliseconds kConnectMax{3000};
 // Answers that are not yet written, over all partitions of the link.
 constexpr std::size_t kHeldBytesMax = std::size_t{64} << 20;
+// A log directory that holds these for so long does not hold up the others any longer.
+constexpr std::chrono::milliseconds kSlowWrite{200};
 // Beyond it a log's own writes are as large as they need to be.
 constexpr std::size_t kJoinedBytesMax = std::size_t{1} << 20;
 // After so many FetchWriteBatches without a good answer the leader is asked by Fetch. Connections
@@ -91,7 +94,7 @@ bool ReplicaFetcher::Gather() {
 
 // Without a time: until there is mail.
 std::optional<TimePoint> ReplicaFetcher::GatherUntil(TimePoint now, TimePoint patience) {
-  if (HoldsTooMuch()) return std::nullopt;
+  if (HoldsTooMuch() && !SuspendSlowLogDirs()) return now + kWritePatience;
   if (awaited_ > 0 && now < patience) return patience;
   const bool asks = session_.wanted() > 0 || !without_ends_.empty();
   if (asks && now >= connect_at_) return now;
@@ -127,6 +130,8 @@ void ReplicaFetcher::TakeIn(LinkMailbox::Mail mail) {
 }
 
 void ReplicaFetcher::TakeInWork(const LinkMailbox::Ticket& ticket, const Status& status) {
+  for (auto& [dir, writes] : suspended_) writes.erase(ticket.number);
+  std::erase_if(suspended_, [](const auto& dir) { return dir.second.empty(); });
   Slot* const slot = Find(ticket);
   if (slot == nullptr) return;
   CHECK_GT(writing_, 0U);
@@ -166,6 +171,33 @@ bool ReplicaFetcher::HoldsTooMuch() {
   std::size_t bytes = 0;
   for (const auto& answer : held_) bytes += answer.second;
   return writing_ > 0 && bytes > std::min(kHeldBytesMax, ProcessMemory::Own().Headroom() / 8);
+}
+
+// Counts the held responses for the slow directories instead of the link. False: that helps nobody.
+bool ReplicaFetcher::SuspendSlowLogDirs() {
+  const TimePoint now = Now();
+  if (now < check_slow_at_) return false;
+  check_slow_at_ = now + kWritePatience;
+  std::set<int> active, slow;
+  for (const auto& [key, slot] : slots_) {
+    const int dir = slot.partition->log->log_dir_index();
+    if (suspended_.contains(dir)) continue;
+    active.insert(dir);
+    if (slot.state.phase() == Phase::kWriting && now - slot.work_began >= kSlowWrite)
+      slow.insert(dir);
+  }
+  if (slow.empty() || slow == active) return false;
+  held_.clear();
+  for (const auto& [key, slot] : slots_) {
+    const int dir = slot.partition->log->log_dir_index();
+    if (slow.contains(dir) && slot.state.phase() == Phase::kWriting)
+      suspended_[dir].insert(slot.number);
+  }
+  for (auto& [key, slot] : slots_) {
+    if (session_.OffsetOf(key) && slow.contains(slot.partition->log->log_dir_index()))
+      GoOn(key, slot);
+  }
+  return true;
 }
 
 bool ReplicaFetcher::Connect() {
@@ -378,6 +410,7 @@ void ReplicaFetcher::Perform(const PartitionKey& key, Slot& slot, LogWork work) 
     ++writing_;
     ++awaited_;
     slot.round = round_;
+    slot.work_began = Now();
   }
   auto done = [mailbox = mailbox_, ticket = LinkMailbox::Ticket{key, slot.number}](Status status) {
     mailbox->TellWorked(ticket, std::move(status));
@@ -466,6 +499,8 @@ void ReplicaFetcher::GoOn(const PartitionKey& key, Slot& slot) {
 
 // A partition that others wait for need not wait itself.
 std::chrono::milliseconds ReplicaFetcher::PauseOf(const Slot& slot, TimePoint now) const {
+  if (!suspended_.empty() && suspended_.contains(slot.partition->log->log_dir_index()))
+    return kSlowWrite;
   const bool may_wait = options_.throttle != nullptr &&
                         slot.progress->throttle() == FollowProgress::Throttle::kWaits &&
                         !slot.progress->is_complete(slot.partition->log->offsets().log_end);

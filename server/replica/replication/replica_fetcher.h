@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <thread>
 #include <unordered_map>
 #include <utility>
@@ -94,6 +95,7 @@ class ReplicaFetcher {
     bool goes_elsewhere = false;               // when that is done
     Offset leader_high_watermark = kNoOffset;  // of the last response
     bool has_refused_truncation = false;
+    TimePoint work_began{};
   };
 
   void Run();
@@ -104,6 +106,7 @@ class ReplicaFetcher {
   void TakeInWork(const LinkMailbox::Ticket& ticket, const Status& status);
   void EndPauses(TimePoint now);
   bool HoldsTooMuch();
+  bool SuspendSlowLogDirs();
 
   bool Connect();
   void Lose(const Error& why);
@@ -153,6 +156,10 @@ class ReplicaFetcher {
   TimePoint hurry_until_;    // partitions came lately, and more may follow
   // Answers of which some log still holds a part.
   std::vector<std::pair<std::weak_ptr<const void>, std::size_t>> held_;
+  // The partitions of these log directories are not fetched until the slots with these numbers are
+  // written.
+  std::map<int, std::set<std::uint64_t>> suspended_;
+  TimePoint check_slow_at_;
 
   std::thread thread_;
 };
