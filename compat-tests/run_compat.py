@@ -58,6 +58,7 @@ SUITES = [
     "kafka-tests",
     "manual",
     "migrate",
+    "overload",
     "registry",
     "released",
     "security",
@@ -84,6 +85,7 @@ STARTS_ITS_OWN_BROKER = {
     "kafka-tests",
     "manual",
     "migrate",
+    "overload",
     "registry",
     "released",
     "security",
@@ -101,6 +103,7 @@ NEEDS_GNEISS = {
     "file-systems",
     "manual",
     "migrate",
+    "overload",
     "released",
     "upstream",
 }

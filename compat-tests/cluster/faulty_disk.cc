@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cerrno>
+#include <climits>
 #include <csignal>
 #include <cstdint>
 #include <cstdio>
@@ -68,6 +69,20 @@ void StallWhile(DiskState state) {
   }
 }
 
+// With COMPAT_DISK_DIRECTORY, only reads, writes and fsyncs of the files below it have faults.
+const char* OnlyDirectory() {
+  static const char* const directory = std::getenv("COMPAT_DISK_DIRECTORY");
+  return directory;
+}
+
+bool IsOnDisk(int fd) {
+  if (OnlyDirectory() == nullptr) return true;
+  std::string path(PATH_MAX, '\0');
+  return ::readlink(("/proc/self/fd/" + std::to_string(fd)).c_str(), path.data(), path.size()) >
+             0 &&
+         path.starts_with(OnlyDirectory());
+}
+
 // Negative for sockets, folders and the like, and for the file that the broker logs to.
 off_t SizeOnDisk(int fd) {
   struct stat file = {};
@@ -101,6 +116,7 @@ bool TakeSpace(off_t bytes) {
 int Refusal(int fd, off_t bytes, DiskState hangs_in = DiskState::kWritesHung) {
   const DiskState state = CurrentState();
   if (state == DiskState::kSound || state == DiskState::kLow || SizeOnDisk(fd) < 0) return 0;
+  if (!IsOnDisk(fd)) return 0;
   if (state == DiskState::kFull) return ENOSPC;
   if (state == DiskState::kFullUntilFreed) return TakeSpace(bytes) ? 0 : ENOSPC;
   if (state == DiskState::kBroken) return EIO;
@@ -178,14 +194,15 @@ extern "C" {
 
 int mincore(void* pages, size_t size, unsigned char* cached) noexcept {
   static auto* const original = Original<int(void*, size_t, unsigned char*)>("mincore");
-  if (CurrentState() != DiskState::kReadsHung) return original(pages, size, cached);
+  if (CurrentState() != DiskState::kReadsHung || OnlyDirectory() != nullptr)
+    return original(pages, size, cached);
   std::fill_n(cached, (size + kPageBytes - 1) / kPageBytes, 0);
   return Evict(pages, size);
 }
 
 ssize_t pread(int fd, void* data, size_t size, off_t offset) {
   static auto* const original = Original<ssize_t(int, void*, size_t, off_t)>("pread");
-  StallWhile(DiskState::kReadsHung);
+  if (CurrentState() == DiskState::kReadsHung && IsOnDisk(fd)) StallWhile(DiskState::kReadsHung);
   return original(fd, data, size, offset);
 }
 

@@ -1,0 +1,149 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Node 1 has two log directories. The topic "bad" is in the one that hangs, "good" in the other."""
+
+import contextlib
+import os
+from typing import Any
+
+from harness import crowds, records
+from harness.control import page
+from harness.deployment import Deployment
+from harness.disks import Disk, State
+from harness.waiting import wait_until
+from overload_case import SECONDS, OverloadCase, metric_of
+
+LARGE = records.batch([os.urandom(900_000)])
+NEVER = 3_600_000
+
+
+class DisksTest(OverloadCase):
+    def deploy(
+        self, replicas: list[int], partitions: int = 1, stall_timeout_ms: int = NEVER
+    ) -> None:
+        """Each partition has a batch in an SST that has not been read yet."""
+        settings = {
+            "gneiss.log.dir.stall.timeout.ms": str(stall_timeout_ms),
+            "replica.lag.time.max.ms": str(NEVER),
+            "gneiss.log.scan.bytes.per.second": "0",
+            "queued.max.request.bytes": str(16 << 20),
+            "socket.request.max.bytes": str(16 << 20),
+        }
+        stack = self.enterContext(contextlib.ExitStack())
+        self.nodes = Deployment(stack, self.folder, len(replicas), settings)
+        self.node = self.nodes.nodes[0]
+        self.dirs = {"good": self.node.place.folder / "data", "bad": self.folder / "second"}
+        self.disk = Disk(self.folder)
+        self.node.environment = self.disk.environment | {
+            "COMPAT_DISK_DIRECTORY": str(self.dirs["bad"])
+        }
+        self.restart()
+        for topic, count in ("good", 1), ("bad", partitions):
+            assignments = [{"PartitionIndex": i, "BrokerIds": replicas} for i in range(count)]
+            wanted = {"NumPartitions": -1, "ReplicationFactor": -1, "Assignments": assignments}
+            self.nodes.call("CreateTopics", 5, Topics=[{"Name": topic, **wanted}])
+            fields = crowds.produce_fields(topic, records.batch([b"first"]), range(count))
+            self.nodes.call("Produce", crowds.PRODUCE_VERSION, **fields)
+            crowds.move_topic(self.client, topic, count, str(self.dirs[topic]))
+        self.restart()
+
+        def is_settled() -> bool:
+            self.client.call("ElectLeaders", 2, TopicPartitions=None)
+            states = self.states("good") + self.states("bad")
+            return all(
+                (one["LeaderId"], len(one["IsrNodes"])) == (replicas[0], len(replicas))
+                for one in states
+            )
+
+        wait_until(is_settled, "the preferred leaders", SECONDS, 0.2)
+
+    def restart(self) -> None:
+        self.nodes.await_ready()
+        self.node.stop()
+        self.nodes.start(self.node, f"--data_dir={self.dirs['good']},{self.dirs['bad']}")
+        self.nodes.await_ready()
+        self.client = self.connect(self.node.place.port)
+
+    def states(self, topic: str) -> Any:
+        return self.nodes.call("Metadata", 12, Topics=[{"Name": topic}])["Topics"][0]["Partitions"]
+
+    def metric(self, name: str, **labels: object) -> float:
+        return metric_of(page(self.node, "/metrics"), name, **labels)
+
+    def readable(self) -> set[str]:
+        fields = crowds.fetch_fields({"bad": [0], "good": [0]})
+        topics = self.call("Fetch", crowds.FETCH_VERSION, **fields)["Responses"]
+        return {one["Topic"] for one in topics if one["Partitions"][0]["Records"]}
+
+    def read_hung_disk(self) -> None:
+        request = crowds.frame("Fetch", crowds.FETCH_VERSION, crowds.fetch_fields({"bad": [0]}))
+        crowd = self.crowd(self.node.place.port, request, 300)
+        self.assertTrue(crowd.run(self.disk.has_stalled, SECONDS))
+
+    def test_hung_reads_leave_a_consumer_its_other_partitions(self) -> None:
+        self.deploy([1])
+        with self.disk.being(State.READS_HUNG):
+            self.read_hung_disk()
+            self.assertEqual(self.readable(), {"good"})
+            zipped = records.batch_of(
+                [records.NewRecord(None, os.urandom(99_000))], compressed=True
+            )
+            self.fill("good", 1, zipped, 1)
+            for name in "gneiss_queue_length", "gneiss_queue_disk_stall_seconds":
+                self.assertGreater(self.metric(name, queue="read", owner=self.dirs["bad"]), 0)
+        wait_until(lambda: "bad" in self.readable(), "the recovered disk's records", SECONDS)
+
+    def test_hung_reads_fail_over_only_their_partitions(self) -> None:
+        self.deploy([1, 2, 3], stall_timeout_ms=5000)
+        with self.disk.being(State.READS_HUNG):
+            self.read_hung_disk()
+            wait_until(lambda: self.states("bad")[0]["LeaderId"] != 1, "a failover", SECONDS)
+            self.assertEqual(self.metric("gneiss_hung_log_dirs"), 1)
+            self.fill("good", 1, LARGE, 1)
+        wait_until(lambda: 1 in self.states("bad")[0]["IsrNodes"], "its return", SECONDS)
+
+    def test_hung_writes_leave_request_memory_to_the_other_directory(self) -> None:
+        self.deploy([1])
+        both = crowds.produce_fields("good", records.batch([b"small"]))
+        both["TopicData"] += crowds.produce_fields("bad", LARGE)["TopicData"]
+        request = crowds.frame("Produce", crowds.PRODUCE_VERSION, both)
+        with self.disk.being(State.HUNG):
+            crowd = self.crowd(self.node.place.port, request, 40, in_flight=5)
+            self.assertTrue(
+                crowd.run(lambda: self.metric("gneiss_request_memory_bytes") > 15 << 20, SECONDS)
+            )
+            self.fill("good", 1, LARGE, 50)
+            self.assertLess(self.metric("gneiss_request_memory_bytes"), 3 * (16 << 20))
+        self.fill("bad", 1, records.batch([b"after the queued ones"]), 1)
+
+    def test_a_follower_replicates_to_its_other_directory(self) -> None:
+        partitions = 90  # their batches are more than a fetcher may hold
+        self.deploy([2, 1, 3], partitions)
+        self.client = self.connect(self.nodes.nodes[1].place.port)
+        with self.disk.being(State.HUNG):
+            for index in range(partitions):
+                fields = crowds.produce_fields("bad", LARGE, [index]) | {"Acks": 1}
+                self.call("Produce", crowds.PRODUCE_VERSION, **fields)
+                self.fill("good", 1, records.batch([b"replicated"]), 1)
+            self.assertIn(1, self.states("good")[0]["IsrNodes"])
+        self.fill("bad", partitions, records.batch([b"replicated"]), 1)
+
+
+class OnlyDiskTest(OverloadCase):
+    def test_a_write_that_hangs_on_the_event_loop_stops_no_other_connection(self) -> None:
+        disk = Disk(self.folder)
+        variables = [f"{name}={value}" for name, value in disk.environment.items()]
+        self.start("num.network.threads=1", before=["env", *variables])
+        self.create("t", 1)
+        self.fill("t", 1, LARGE, 20)  # it gets a segment, to which the loop writes itself
+        small = records.batch([bytes(1000)])
+        fields = crowds.produce_fields("t", small)
+        for _ in range(2):
+            self.fill("t", 1, small, 10)
+            with disk.being(State.HUNG):
+                self.client.send("Produce", crowds.PRODUCE_VERSION, fields)
+                wait_until(disk.has_stalled, "the write", SECONDS)
+                for _ in range(4):
+                    self.assertTrue(self.connect(self.broker.port).call("Metadata", 12)["Brokers"])
+            response: Any = self.client.receive("Produce", crowds.PRODUCE_VERSION)
+            self.assertEqual(response["Responses"][0]["PartitionResponses"][0]["ErrorCode"], 0)
+        self.assertEqual(self.broker.stop(), 0)
