@@ -148,6 +148,13 @@ groups:
 
   - name: gneiss-clients
     rules:
+      - alert: GneissQueueWaitHigh
+        expr: gneiss_queue_oldest_wait_seconds > 1 or gneiss_queue_disk_stall_seconds > 5
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: 'work on {{ $labels.instance }} waits in the queue {{ $labels.queue }} {{ $labels.owner }}'
+          runbook: docs/troubleshooting.md#work-waits-in-a-queue
       - alert: GneissProduceLatencyHigh
         expr: histogram_quantile(0.99, rate(gneiss_request_duration_seconds_bucket{api="Produce"}[5m])) > 1
         for: 10m
