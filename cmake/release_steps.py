@@ -47,6 +47,7 @@ RUN_TESTS = "cmake/run_tests.py build/step.xml"
 LONG_JOBS = "-j $(($(cmake/jobs.sh) + 1))"
 PODMAN = ".ci/with_podman.sh "
 CASES_MAY_SKIP = "GNEISS_ALLOWED_SKIPS=.ci/allowed_skips_instrumented.txt"
+MANY_CORES = "GNEISS_CORES=32"
 SUITE = "compat-tests/run_compat.py"
 
 
@@ -70,9 +71,10 @@ def _parts(count: int, step: Step) -> Iterator[Step]:
         yield dataclasses.replace(step, name=f"{step.name}-{part}", command=command)
 
 
-def _sanitized(kind: str) -> Iterator[Step]:
+def _sanitized(kind: str, prefix: str = "", variables: str = "") -> Iterator[Step]:
     command = f"{RUN_TESTS} --test-dir build-{kind} -j $(cmake/jobs.sh) -LE compat -I $PART,,$PARTS"
-    return _parts(4, Step(kind, 15, f"{CASES_MAY_SKIP} {command}", (*INSTALLED, kind)))
+    command = f"{variables} {CASES_MAY_SKIP} {command}".lstrip()
+    return _parts(4, Step(prefix + kind, 15, command, (*INSTALLED, kind)))
 
 
 def _kafka_tests(nodes: str, count: int) -> Iterator[Step]:
@@ -100,6 +102,8 @@ STEPS = [
     Step("lint", 25, "make lint", OPTIMIZED),
     *_sanitized("asan"),
     *_sanitized("tsan"),
+    Step("cores-test", 12, f"{MANY_CORES} make test RETRIES=0", OPTIMIZED),
+    *_sanitized("tsan", "cores-", MANY_CORES),
     *_kafka_tests("quorum", 5),
     *_kafka_tests("standalone", 2),
     *_kafka_tests("combined", 1),
