@@ -73,22 +73,19 @@ Result<std::shared_ptr<Segment>> Segment::Create(std::shared_ptr<SegmentDirector
 // ---- Writing ----
 
 Result<SegmentDirectory::WritableFile> Segment::Writable() {
-  if (writable_ == nullptr) {
-    GNEISS_ASSIGN_OR_RETURN(writable_, directory_->Reopen(file_));
-  }
-  return writable_;
+  if (const MutexLock lock(mutex_); writable_ != nullptr) return writable_;
+  GNEISS_ASSIGN_OR_RETURN(auto opened, directory_->Reopen(file()));
+  const MutexLock lock(mutex_);
+  writable_ = opened;
+  return opened;
 }
 
 // Disk blocks are allocated ahead of the data, in steps that double up to a limit: the kernel then
 // copies into large pages, for a fifth of the CPU time.
 rocksdb::IOStatus Segment::AppendToFile(std::string_view text) {
-  SegmentDirectory::WritableFile file;
-  {
-    MutexLock lock(mutex_);
-    Result<SegmentDirectory::WritableFile> open = Writable();
-    if (!open) return ToRocks(open.error());
-    file = std::move(*open);
-  }
+  const Result<SegmentDirectory::WritableFile> open = Writable();
+  if (!open) return ToRocks(open.error());
+  const SegmentDirectory::WritableFile& file = *open;
   if (written_ > allocated_) {
     const std::uint64_t least = directory_->crowded() ? kAllocatedMinOfThousands : kAllocatedMin;
     const auto most = static_cast<std::uint64_t>(directory_->SegmentBytesMax() / kAllocationSteps);
@@ -192,12 +189,17 @@ Status Segment::Undo() {
   new_entries_.clear();
   new_batches_.clear();
   torn_ = true;
-  MutexLock lock(mutex_);
-  written_ = contents_.end;
+  SegmentDirectory::WritableFile open;
+  {
+    const MutexLock lock(mutex_);
+    written_ = contents_.end;
+    open = writable_;
+  }
   allocated_ = written_;
-  if (writable_ != nullptr) {
-    const rocksdb::IOStatus cut = writable_->Truncate(written_, rocksdb::IOOptions(), nullptr);
-    GNEISS_RETURN_IF_ERROR(FromRocks(cut, "cut " + file_.Name()));
+  if (open != nullptr) {
+    const rocksdb::IOStatus cut = open->Truncate(written_, rocksdb::IOOptions(), nullptr);
+    GNEISS_RETURN_IF_ERROR(FromRocks(cut, "cut " + file().Name()));
+    const MutexLock lock(mutex_);
     writable_.reset();  // its own position is still behind what was cut off
   }
   torn_ = false;
@@ -205,10 +207,16 @@ Status Segment::Undo() {
 }
 
 void Segment::BeginSync() {
-  MutexLock lock(mutex_);
-  if (writable_ == nullptr || synced_ == contents_.end) return;  // Sync opens it
-  writable_->RangeSync(synced_, contents_.end - synced_, rocksdb::IOOptions(), nullptr)
-      .PermitUncheckedError();
+  SegmentDirectory::WritableFile file;
+  std::uint64_t begin = 0, end = 0;
+  {
+    const MutexLock lock(mutex_);
+    if (writable_ == nullptr || synced_ == contents_.end) return;  // Sync opens it
+    file = writable_;
+    begin = synced_;
+    end = contents_.end;
+  }
+  file->RangeSync(begin, end - begin, rocksdb::IOOptions(), nullptr).PermitUncheckedError();
 }
 
 void Segment::StartWriteback() {
@@ -250,7 +258,7 @@ std::uint32_t Segment::last_checksum() const {
 Status Segment::Sync() {
   MutexLock one_at_a_time(sync_mutex_);
   SegmentDirectory::WritableFile file;
-  std::string doing;
+  SegmentFile named;
   std::uint64_t end = 0;
   bool name_synced = false;
   {
@@ -258,14 +266,15 @@ Status Segment::Sync() {
     if (sync_failure_) return std::unexpected(*sync_failure_);
     if (file_.sealed || is_retired_ || (name_synced_ && synced_ == contents_.end)) return {};
     file = writable_;
-    if (file == nullptr) {
-      GNEISS_ASSIGN_OR_RETURN(file, directory_->Reopen(file_));
-    }
-    doing = "sync the segment " + file_.Name();
+    named = file_;
     end = contents_.end;
     name_synced = name_synced_;
   }
-  Status synced = FromRocks(file->Sync(rocksdb::IOOptions(), nullptr), doing);
+  if (file == nullptr) {
+    GNEISS_ASSIGN_OR_RETURN(file, directory_->Reopen(named));
+  }
+  Status synced =
+      FromRocks(file->Sync(rocksdb::IOOptions(), nullptr), "sync the segment " + named.Name());
   if (synced && !name_synced) synced = directory_->SyncNames();
   if (!synced) return FailForGood(synced.error());
   MutexLock lock(mutex_);
@@ -277,9 +286,10 @@ Status Segment::Sync() {
 // The kernel tells the next fsync of what it could not write, whoever asks, as long as somebody has
 // the file: the mapping does.
 bool Segment::Rest() {
+  SegmentDirectory::WritableFile closing;  // after the mutex is released
   MutexLock lock(mutex_);
   if (writable_ == nullptr || closed_ || !directory_->crowded()) return false;
-  if (BatchAt(contents_.entries.size() - 1)) writable_.reset();
+  if (BatchAt(contents_.entries.size() - 1)) closing.swap(writable_);
   return writable_ == nullptr;
 }
 
@@ -335,23 +345,21 @@ Status Segment::Seal(const std::string& family_name) {
 
 Status Segment::WriteEnd(const std::string& family_name) {
   const std::string end = MakeEnd(family_name);
-  SegmentDirectory::WritableFile file;
-  std::string doing;
-  {
-    MutexLock lock(mutex_);
-    GNEISS_ASSIGN_OR_RETURN(file, Writable());
-    doing = "seal the segment " + file_.Name();
-  }
+  const SegmentFile named = file();
+  const std::string doing = "seal the segment " + named.Name();
+  GNEISS_ASSIGN_OR_RETURN(const SegmentDirectory::WritableFile file, Writable());
   // Gives back what was allocated in vain.
   file->Truncate(file_bytes(), rocksdb::IOOptions(), nullptr).PermitUncheckedError();
   GNEISS_RETURN_IF_ERROR(FromRocks(file->Append(end, rocksdb::IOOptions(), nullptr), doing));
   const Status synced = FromRocks(file->Sync(rocksdb::IOOptions(), nullptr), doing);
   if (!synced) return FailForGood(synced.error());
   GNEISS_FAULT_POINT("segment.before_rename");
-  MutexLock lock(mutex_);
-  SegmentFile whole = file_;
+  SegmentFile whole = named;
   whole.sealed = true;
-  GNEISS_RETURN_IF_ERROR(directory_->Rename(file_, whole));
+  const MutexLock without_sync(sync_mutex_);  // which may open the file by its name
+  const MutexLock renaming(name_mutex_);
+  GNEISS_RETURN_IF_ERROR(directory_->Rename(named, whole));
+  const MutexLock lock(mutex_);
   file_.sealed = true;
   writable_.reset();
   return {};

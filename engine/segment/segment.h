@@ -114,7 +114,7 @@ class Segment {
   bool closed() const { return closed_; }
   TimePoint made_at() const { return made_at_; }
 
-  // Its name, which Seal changes.
+  // Its name. It waits while Seal changes that.
   SegmentFile file() const EXCLUDES(mutex_);
   // Whoever reads it after its file has lost this name can do so still.
   Status KeepMapped() EXCLUDES(mutex_);
@@ -223,7 +223,7 @@ class Segment {
   static bool IsDamaged(const FileMapping& file, const Contents& contents, const SegmentFile& of);
   static std::uint32_t ChecksumAtEndOf(std::span<const std::byte> blocks);
   static std::uint32_t CrcWith(const Batch& batch, std::uint32_t crc);
-  Result<SegmentDirectory::WritableFile> Writable() REQUIRES(mutex_);
+  Result<SegmentDirectory::WritableFile> Writable() EXCLUDES(mutex_);
   rocksdb::IOStatus AppendToFile(std::string_view text);
   rocksdb::IOStatus Write(std::string_view text);
   rocksdb::IOStatus FlushBuffer();
@@ -252,8 +252,9 @@ class Segment {
   std::vector<Block> new_blocks_;
   std::vector<BatchPropertiesBuilder::Batch> new_batches_;
 
-  Mutex sync_mutex_;  // one at a time fsyncs; comes before mutex_
-  mutable Mutex mutex_;
+  Mutex sync_mutex_;          // one at a time fsyncs; comes before mutex_
+  mutable Mutex name_mutex_;  // held during the rename; between the other two
+  mutable Mutex mutex_;       // event loops take it, so it is not held while the disk is written
   SegmentFile file_ GUARDED_BY(mutex_);  // it is sealed while others fsync
   // Null: not open, and the file holds nothing behind what is published.
   SegmentDirectory::WritableFile writable_ GUARDED_BY(mutex_);

@@ -22,6 +22,7 @@ std::size_t MappedBytes(std::size_t end) {
 }  // namespace
 
 SegmentFile Segment::file() const {
+  const MutexLock renamed(name_mutex_);
   MutexLock lock(mutex_);
   return file_;
 }

@@ -9,6 +9,8 @@
 #include <cstddef>
 #include <filesystem>
 #include <fstream>
+#include <functional>
+#include <future>
 #include <iterator>
 #include <string>
 #include <vector>
@@ -234,6 +236,45 @@ TEST_F(SegmentTest, LittleIsAllocatedAheadOfASmallSegment) {
   struct stat file{};
   ASSERT_EQ(::stat(directory_->PathOf(segment->file()).c_str(), &file), 0);
   EXPECT_LT(file.st_blocks * S_BLKSIZE, kFullBytes * 5 / 4);
+}
+
+// Calls a function where a frozen file system would block.
+class FreezePoints final : public rocksdb::FileSystemWrapper {
+ public:
+  explicit FreezePoints(std::function<void()> at_each)
+      : FileSystemWrapper(Default()), at_each_(std::move(at_each)) {}
+
+  const char* Name() const override { return "FreezePoints"; }
+  rocksdb::IOStatus ReopenWritableFile(const std::string& name, const rocksdb::FileOptions& options,
+                                       std::unique_ptr<rocksdb::FSWritableFile>* file,
+                                       rocksdb::IODebugContext* debug) override {
+    at_each_();
+    return target()->ReopenWritableFile(name, options, file, debug);
+  }
+  rocksdb::IOStatus RenameFile(const std::string& from, const std::string& to,
+                               const rocksdb::IOOptions& options,
+                               rocksdb::IODebugContext* debug) override {
+    at_each_();
+    return target()->RenameFile(from, to, options, debug);
+  }
+
+ private:
+  const std::function<void()> at_each_;
+};
+
+TEST_F(SegmentTest, ReadersDoNotWaitForAWriterThatOpensOrRenamesTheFile) {
+  std::shared_ptr<Segment> segment;
+  std::vector<std::future<void>> reads;
+  const auto read = [&] {
+    reads.push_back(std::async(std::launch::async, [&] { ExpectHolds(*segment, 3); }));
+    EXPECT_EQ(reads.back().wait_for(std::chrono::seconds(30)), std::future_status::ready);
+  };
+  directory_ =
+      SegmentDirectory::Open(dir_ / "frozen", std::make_shared<FreezePoints>(read)).value();
+  segment = Make(3);
+  ASSERT_TRUE(segment->Undo());  // which closes the file
+  ASSERT_TRUE(segment->Seal("family"));
+  EXPECT_EQ(reads.size(), 3U);
 }
 
 }  // namespace
