@@ -18,6 +18,7 @@
 #include <algorithm>
 #include <array>
 #include <atomic>
+#include <chrono>
 #include <cstddef>
 #include <cstdlib>
 #include <functional>
@@ -39,7 +40,10 @@ constexpr std::size_t kSetBytes = (kLocksPerSet + (ROCKSDB_MAJOR >= 9 ? 1 : 0)) 
 constexpr std::size_t kSets = 16;
 
 alignas(kCacheLine) std::array<std::byte, kSets * kSetBytes> sets;
-std::array<std::mutex, sets.size() / kCacheLine> locks;  // for each of theirs
+std::array<std::timed_mutex, sets.size() / kCacheLine> locks;  // for each of theirs
+// The holder may hang on another disk. The lock only saves opening the same file twice.
+constexpr std::chrono::seconds kLockWaitMax{2};
+thread_local bool holds_lock = false;
 std::atomic<std::uint64_t> next_set{0};
 std::atomic<std::uint64_t> sharing{0};
 // A library that was linked otherwise locks by itself, and must not get shared locks.
@@ -50,7 +54,7 @@ bool IsShared(const void* lock) {
   return !before(lock, sets.data()) && before(lock, sets.data() + sets.size());
 }
 
-std::mutex& LockFor(const void* shared) {
+std::timed_mutex& LockFor(const void* shared) {
   const auto at = static_cast<std::size_t>(static_cast<const std::byte*>(shared) - sets.data());
   return locks[at / kCacheLine];
 }
@@ -141,7 +145,7 @@ void gneiss_mutex_lock(void* mutex) {
     return Original<void(void*)>("_ZN7rocksdb4port5Mutex4LockEv");
   }();
   if (IsShared(mutex)) {
-    LockFor(mutex).lock();
+    holds_lock = LockFor(mutex).try_lock_for(kLockWaitMax);
   } else {
     original(mutex);
   }
@@ -150,7 +154,7 @@ void gneiss_mutex_lock(void* mutex) {
 void gneiss_mutex_unlock(void* mutex) {
   static const auto original = Original<void(void*)>("_ZN7rocksdb4port5Mutex6UnlockEv");
   if (IsShared(mutex)) {
-    LockFor(mutex).unlock();
+    if (holds_lock) LockFor(mutex).unlock();
   } else {
     original(mutex);
   }

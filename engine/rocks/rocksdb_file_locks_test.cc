@@ -80,5 +80,15 @@ TEST(RocksdbFileLocksTest, WhatIsHeldStaysSoWhileFamiliesAreMade) {
   }
 }
 
+TEST(RocksdbFileLocksTest, AHolderThatHangsDoesNotStopOtherFiles) {
+  Lock(ASharedFileLock());
+  const std::future<void> second = std::async(std::launch::async, [] {
+    Lock(ASharedFileLock());
+    Unlock(ASharedFileLock());
+  });
+  EXPECT_EQ(second.wait_for(std::chrono::seconds(30)), std::future_status::ready);
+  Unlock(ASharedFileLock());
+}
+
 }  // namespace
 }  // namespace gneiss::engine
