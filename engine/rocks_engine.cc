@@ -128,10 +128,10 @@ Result<std::unique_ptr<RocksEngine>> RocksEngine::Open(
   }
   GNEISS_RETURN_IF_ERROR(CheckDescriptors(stores, DescriptorLimit()));
   engine->write_timer_ = std::make_shared<WriteTimer>(file_system, engine->options_.data_dirs);
-  if (engine->options_.is_in_cluster) file_system = engine->write_timer_;
+  if (engine->options_.is_in_cluster || directories.size() > 1) file_system = engine->write_timer_;
   file_system = std::make_shared<PassingErrors>(std::move(file_system));
-  engine->stores_ =
-      std::make_unique<StoreSet>(engine->options_, std::move(directories), file_system);
+  engine->stores_ = std::make_unique<StoreSet>(engine->options_, std::move(directories),
+                                               file_system, *engine->write_timer_);
   GNEISS_RETURN_IF_ERROR(engine->OpenDatabases(file_system));
   // Before the first store is made: a start refuses stores without metadata (found_data.h).
   GNEISS_RETURN_IF_ERROR(SyncDirectory(engine->options_.metadata_dir));
@@ -723,6 +723,10 @@ std::vector<LogDirUsage> RocksEngine::LogDirs() const {
 
 std::vector<std::chrono::nanoseconds> WriteStalls(const Engine& engine) {
   return dynamic_cast<const RocksEngine&>(engine).write_timer().Stalls();
+}
+
+std::vector<StoreStats> StoreStates(const Engine& engine) {
+  return dynamic_cast<const RocksEngine&>(engine).store_states();
 }
 
 std::vector<std::string> DescribeOfflineLogs(const Engine& engine) {

@@ -84,6 +84,7 @@ class RocksEngine final : public Engine, public PartitionPlaces {
   const CleanerPool* cleaner() const { return cleaner_.get(); }  // null: there is none
   Housekeeper& housekeeper() { return *housekeeper_; }
 
+  std::vector<StoreStats> store_states() const { return stores_->Stats(/*reads_disks=*/false); }
   const WriteTimer& write_timer() const { return *write_timer_; }
   LogEndWriter& log_ends() { return *log_ends_; }
 

@@ -15,8 +15,10 @@ namespace gneiss::engine {
 // from Engine::Open. Threads: any.
 
 // For each data directory, how long its oldest unfinished write or fsync has taken so far. Zero
-// without EngineOptions::is_in_cluster. No I/O.
+// for the only directory of a standalone broker. No I/O.
 std::vector<std::chrono::nanoseconds> WriteStalls(const Engine& engine);
+// Only the path, health and partition count of each store. No I/O.
+std::vector<StoreStats> StoreStates(const Engine& engine);
 
 // A sentence for each partition that is offline because of damage, though its store is online.
 std::vector<std::string> DescribeOfflineLogs(const Engine& engine);

@@ -54,6 +54,8 @@ constexpr int kSegmentedMax = 15'000;
 constexpr std::int64_t kOpenSegmentBytes = std::int64_t{20} << 30;
 // Opening waits for the disk more than it computes.
 constexpr std::size_t kOpenersMin = 4;
+// New partitions and stores avoid a directory while a write there has taken so long.
+constexpr std::chrono::seconds kStalledWrite{2};
 // The directory of a placement that is none of ours.
 constexpr std::size_t kNoDirectory = std::numeric_limits<std::size_t>::max();
 
@@ -98,10 +100,11 @@ Result<std::shared_ptr<Store>> OpenOrRepair(StoreOptions options) {
 }  // namespace
 
 StoreSet::StoreSet(const EngineOptions& options, std::vector<LogDirectory> directories,
-                   std::shared_ptr<rocksdb::FileSystem> file_system)
+                   std::shared_ptr<rocksdb::FileSystem> file_system, const WriteTimer& writes)
     : options_(options),
       directories_(std::move(directories)),
       file_system_(std::move(file_system)),
+      writes_(writes),
       disks_(directories_.size()),
       memory_(std::make_shared<MemtableMemory>(options.memtable_bytes_total)) {
   for (std::size_t i = 0; i < directories_.size(); ++i) {
@@ -397,6 +400,9 @@ std::vector<std::unique_ptr<StoreSet::StoreSlot>> StoreSet::PlanStores(
   }
   const auto cordoned = [&](const auto& entry) REQUIRES(mutex_) { return IsCordoned(entry.first); };
   if (!std::ranges::all_of(in_directory, cordoned)) std::erase_if(in_directory, cordoned);
+  std::erase_if(in_directory, [stalled = StalledDirectories()](const auto& entry) -> bool {
+    return stalled[entry.first];
+  });
   std::size_t stores = 0;
   for (const auto& slot : slots_) {
     taken.insert(slot->id);
@@ -458,7 +464,15 @@ void StoreSet::DivideBudgets(std::size_t coming) {
   const StoreBudget budget = BudgetOf(online.size(), partitions);
   memory_->SetBudget(std::max(WalBytesMax(budget) * std::max(online.size(), std::size_t{1}),
                               partitions * kMemtableBytesLeast));
-  for (const std::shared_ptr<Store>& store : online) store->SetBudget(budget);
+  const std::vector<bool> stalled = StalledDirectories();
+  std::vector<std::shared_ptr<Store>> responsive;  // the others keep their budget until next time
+  {
+    const MutexLock lock(mutex_);
+    for (const auto& slot : slots_) {
+      if (slot->store != nullptr && !stalled[slot->directory]) responsive.push_back(slot->store);
+    }
+  }
+  for (const std::shared_ptr<Store>& store : responsive) store->SetBudget(budget);
   if (directories_.size() > 1) KeepThreadsFree();
 }
 
@@ -569,7 +583,16 @@ void StoreSet::PlaceBeside(const format::PartitionRef& other,
   if (placed != placed_.end()) Assign(partition, *placed->second);
 }
 
+// None if all are: then there is no better place.
+std::vector<bool> StoreSet::StalledDirectories() const {
+  std::vector<bool> stalled;
+  for (const auto stall : writes_.Stalls()) stalled.push_back(stall >= kStalledWrite);
+  if (std::ranges::all_of(stalled, std::identity())) stalled.flip();
+  return stalled;
+}
+
 StoreSet::StoreSlot* StoreSet::Emptiest() {
+  const std::vector<bool> stalled = StalledDirectories();
   std::map<std::size_t, std::size_t> in_directory;
   for (const auto& slot : slots_) {
     if (slot->store != nullptr) in_directory[slot->directory] += slot->partitions;
@@ -577,7 +600,7 @@ StoreSet::StoreSlot* StoreSet::Emptiest() {
   const auto load = [&](const std::unique_ptr<StoreSlot>& slot) REQUIRES(mutex_) {
     if (slot->store == nullptr) return std::tuple(4, std::size_t{0}, std::size_t{0});
     // One that refuses writes is taken only when all do, and a cordoned one only when all are.
-    const int refuses = slot->store->committer().health() ? 0 : 1;
+    const int refuses = slot->store->committer().health() && !stalled[slot->directory] ? 0 : 1;
     const int cordoned = IsCordoned(slot->directory) ? 2 : 0;
     return std::tuple(refuses + cordoned, in_directory[slot->directory], slot->partitions);
   };
@@ -725,21 +748,20 @@ bool StoreSet::HoldsAny(const Uuid& topic_id) const {
   return first != placed_.end() && first->first.topic_id == topic_id;
 }
 
-std::vector<StoreStats> StoreSet::Stats() const {
+std::vector<StoreStats> StoreSet::Stats(bool reads_disks) const {
   std::vector<StoreStats> stats;
   std::vector<std::shared_ptr<Store>> stores;
   {
     MutexLock lock(mutex_);
     for (const auto& slot : slots_) {
       if (slot->is_forgotten()) continue;
-      stats.push_back({.path = slot->path.string(),
-                       .health = StoreHealth::kOffline,
-                       .partitions = slot->partitions});
+      stats.push_back(
+          {.path = slot->path.string(), .health = HealthOf(*slot), .partitions = slot->partitions});
       stores.push_back(slot->store);
     }
   }
   for (std::size_t i = 0; i < stores.size(); ++i) {
-    if (stores[i] == nullptr) continue;
+    if (stores[i] == nullptr || !reads_disks) continue;
     const std::uint64_t partitions = stats[i].partitions;
     stats[i] = stores[i]->Stats();
     stats[i].partitions = partitions;

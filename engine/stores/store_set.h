@@ -12,6 +12,7 @@
 
 #include "engine/api/engine.h"
 #include "engine/api/engine_stats.h"
+#include "engine/files/write_timer.h"
 #include "engine/format/format.h"
 #include "engine/metadata/move_table.h"
 #include "engine/metadata/placement_table.h"
@@ -41,9 +42,9 @@ struct LogDirectory {
 // Threads: any, except OpenExisting, Adopt and Close. Lock order: growth_mutex_, mutex_.
 class StoreSet {
  public:
-  // `directories` are those of `options`, in their order.
+  // `directories` are those of `options`, in their order. `writes` outlives it.
   StoreSet(const EngineOptions& options, std::vector<LogDirectory> directories,
-           std::shared_ptr<rocksdb::FileSystem> file_system);
+           std::shared_ptr<rocksdb::FileSystem> file_system, const WriteTimer& writes);
 
   // Opens the stores that are there, in parallel. What does not open is offline. kDiskFull: some
   // lacked room for it, and another call tries those again.
@@ -120,8 +121,8 @@ class StoreSet {
   std::vector<PartitionInStore> Partitions() const EXCLUDES(mutex_);
   // Whether a partition of this topic is placed anywhere, in a store that is offline, too.
   bool HoldsAny(const Uuid& topic_id) const EXCLUDES(mutex_);
-  // Lists directories.
-  std::vector<StoreStats> Stats() const EXCLUDES(mutex_);
+  // With `reads_disks` it lists directories. Without, it has only paths, health and partitions.
+  std::vector<StoreStats> Stats(bool reads_disks = true) const EXCLUDES(mutex_);
   // As Engine::StoreHealths and StoreOf.
   std::vector<StoreHealth> Healths() const EXCLUDES(mutex_);
   std::optional<Engine::PartitionStore> StoreOf(const format::PartitionRef& ref) const
@@ -174,6 +175,7 @@ class StoreSet {
   bool IsCordoned(std::size_t directory) const REQUIRES(mutex_) {
     return directory < cordoned_.size() && cordoned_[directory];
   }
+  std::vector<bool> StalledDirectories() const;
   StoreSlot* Emptiest() REQUIRES(mutex_);
   Status Announce(std::span<const format::PartitionRef> partitions, const format::Placement& id);
   void Forget(const format::PartitionRef& ref, const format::Placement& id) EXCLUDES(mutex_);
@@ -181,6 +183,7 @@ class StoreSet {
   const EngineOptions& options_;
   const std::vector<LogDirectory> directories_;
   const std::shared_ptr<rocksdb::FileSystem> file_system_;
+  const WriteTimer& writes_;
   std::vector<std::shared_ptr<DiskGuard>> disks_;  // one per directory that is online
   const std::shared_ptr<MemtableMemory> memory_;
   PlacementTable* placements_ = nullptr;  // set once, before any family is made

@@ -42,7 +42,7 @@ bool IsWritable(const StoreStats& store) { return store.health == StoreHealth::k
 Readiness ReadinessOf(const engine::Engine& engine, const GroupCoordinator& groups,
                       const TransactionCoordinator& transactions,
                       const ConnectionCounts& connections) {
-  const std::vector<StoreStats> stores = engine.Stats(0).stores;
+  const std::vector<StoreStats> stores = engine::StoreStates(engine);
   const bool groups_load = groups.IsLoading();
   const bool transactions_load = transactions.IsLoading();
   const bool full = connections.IsFull();

@@ -652,7 +652,6 @@ Readiness BrokerImpl::CheckReadiness() const {
   }
   if (!listeners_are_open_)
     return {.ready = false, .text = "not ready\nthe data is being opened\n"};
-  // Before anything that asks the stores.
   if (cluster_ != nullptr && cluster_->disks().stats().hung_log_dirs == config_.log_dirs.size())
     return {.ready = false,
             .text = "not ready\na read, write or fsync hangs in each log directory\n"};
