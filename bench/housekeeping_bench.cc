@@ -117,7 +117,7 @@ class Bench {
     config_ = config;
     for (const auto& log : logs_) log->SetConfig(config_);
   }
-  Housekeeper& housekeeper() { return engine_->housekeeper(); }
+  Housekeepers& housekeeper() { return engine_->housekeeper(); }
   DiskUse disk() const { return SstsBelow(dir_.path()); }
   double open_seconds() const { return open_seconds_; }
   PartitionLog& log(std::size_t i) { return *logs_[i]; }

@@ -48,6 +48,7 @@ gneiss_library(gneiss_engine_cold COLD
     files/store_directories.cc files/synced_sizes.cc format/damage_format.cc
     files/unreadable_table.cc files/wal_scan.cc format/metadata_format.cc
     housekeeping/file_check.cc housekeeping/file_rewrite.cc housekeeping/housekeeper.cc
+    housekeeping/housekeepers.cc
     housekeeping/log_files.cc housekeeping/merge_plan.cc housekeeping/partition_housekeeper.cc
     housekeeping/retention_clock.cc housekeeping/retention_plan.cc key_index/key_lookups.cc
     key_index/rocks_key_index.cc log/earlier_epochs.cc log/in_doubt.cc

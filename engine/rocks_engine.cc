@@ -142,9 +142,10 @@ Result<std::unique_ptr<RocksEngine>> RocksEngine::Open(
   if (engine->metadata_directory_ != nullptr) {
     GNEISS_RETURN_IF_ERROR(engine->metadata_directory_->RaiseFormat());
   }
-  engine->housekeeper_ = std::make_unique<Housekeeper>(
+  engine->housekeeper_ = std::make_unique<Housekeepers>(
       Housekeeper::Options{.clock = engine->options_.clock,
-                           .check_interval = engine->options_.retention_check_interval});
+                           .check_interval = engine->options_.retention_check_interval},
+      engine->options_.data_dirs.size());
   engine->mover_ = std::make_unique<PartitionMover>(*engine->stores_, *engine->move_table_,
                                                     *engine->housekeeper_, *engine->options_.clock);
   engine->log_ends_ = std::make_unique<LogEndWriter>(

@@ -16,7 +16,7 @@
 #include "engine/api/partition_places.h"
 #include "engine/cleaner/cleaner_pool.h"
 #include "engine/files/write_timer.h"
-#include "engine/housekeeping/housekeeper.h"
+#include "engine/housekeeping/housekeepers.h"
 #include "engine/log/rocks_partition_log.h"
 #include "engine/metadata/log_end_writer.h"
 #include "engine/metadata/move_table.h"
@@ -82,7 +82,7 @@ class RocksEngine final : public Engine, public PartitionPlaces {
   // Those that are online. More may come at any time.
   std::vector<std::shared_ptr<Store>> stores() const { return stores_->stores(); }
   const CleanerPool* cleaner() const { return cleaner_.get(); }  // null: there is none
-  Housekeeper& housekeeper() { return *housekeeper_; }
+  Housekeepers& housekeeper() { return *housekeeper_; }
 
   std::vector<StoreStats> store_states() const { return stores_->Stats(/*reads_disks=*/false); }
   const WriteTimer& write_timer() const { return *write_timer_; }
@@ -124,7 +124,7 @@ class RocksEngine final : public Engine, public PartitionPlaces {
   std::unique_ptr<MoveTable> move_table_;
   std::unique_ptr<LogEndWriter> log_ends_;
   std::unique_ptr<StoreSet> stores_;  // last: it uses the above
-  std::unique_ptr<Housekeeper> housekeeper_;
+  std::unique_ptr<Housekeepers> housekeeper_;
   std::unique_ptr<PartitionMover> mover_;
 
   std::atomic<bool> snapshot_running_ = false;

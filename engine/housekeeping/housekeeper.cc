@@ -41,15 +41,18 @@ constexpr milliseconds kTendBudget{1'000};
 constexpr milliseconds kAttentionPause{100};
 // More log starts than this that move at once are summed up in one line.
 constexpr std::size_t kLinesMax = 20;
-// For the fsync of new log start offsets: a disk that hangs must not stop retention on the others.
+// For the fsync of new log start offsets: a stalled store must not stop retention in the others.
 // A move that completes later is found by the next round.
 constexpr milliseconds kLogStartWaitMax{5'000};
 
 }  // namespace
 
-Housekeeper::Housekeeper(Options options)
+Housekeeper::Housekeeper(Options options, int log_dir, AttentionList& attention,
+                         FileCompressor& compressor)
     : options_(options),
-      compressor_(std::make_unique<FileCompressor>(*options.clock)),
+      log_dir_(log_dir),
+      attention_(&attention),
+      compressor_(&compressor),
       thread_([this] { Run(); }) {}
 
 Housekeeper::~Housekeeper() { Stop(); }
@@ -57,7 +60,6 @@ Housekeeper::~Housekeeper() { Stop(); }
 void Housekeeper::Stop() {
   attention_->Stop();
   if (thread_.joinable()) thread_.join();
-  compressor_->Stop();
 }
 
 void Housekeeper::Add(const std::shared_ptr<RocksPartitionLog>& log) {
@@ -67,9 +69,7 @@ void Housekeeper::Add(const std::shared_ptr<RocksPartitionLog>& log) {
 
 HousekeepingStats Housekeeper::stats() const {
   MutexLock lock(mutex_);
-  HousekeepingStats stats = stats_;
-  compressor_->AddStats(stats);
-  return stats;
+  return stats_;
 }
 
 void Housekeeper::Run() {
@@ -106,7 +106,6 @@ void Housekeeper::MakeRound() {
 void Housekeeper::LookAtAll() {
   MakeRound();
   Tend(std::chrono::nanoseconds::max());
-  compressor_->CompressAll();
 }
 
 void Housekeeper::LookAt(const AttentionList::Listed& listed) {
@@ -133,7 +132,7 @@ void Housekeeper::TakeArrivals() {
     const std::shared_ptr<RocksPartitionLog> log = arrived.lock();
     if (log == nullptr) continue;
     keepers_.erase(log->ref());
-    keepers_.emplace(log->ref(), PartitionHousekeeper(log));
+    if (log->log_dir_index() == log_dir_) keepers_.emplace(log->ref(), PartitionHousekeeper(log));
   }
 }
 

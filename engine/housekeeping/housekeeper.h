@@ -22,9 +22,10 @@ namespace gneiss::engine {
 
 class FileCompressor;
 
-// Housekeeper applies retention to all partitions of an engine and joins their small files, on one
-// thread. Every check interval it looks at every partition, and at once at those on the attention
-// list; every few seconds it tends the files of those that were flushed or compacted since.
+// Housekeeper applies retention to the partitions of a log directory and joins their small files,
+// on one thread. Every check interval it looks at every partition, and at once at those on the
+// attention list; every few seconds it tends the files of those that were flushed or compacted
+// since.
 //
 // The moves of all log starts of a look join one fsync; files are dropped after that, so a power
 // cut never finds a log start above a hole. Threads: any; Stop comes before the stores stop.
@@ -35,16 +36,17 @@ class Housekeeper {
     std::chrono::milliseconds check_interval{300'000};
   };
 
-  explicit Housekeeper(Options options);
+  // `attention` and `compressor` outlive it.
+  Housekeeper(Options options, int log_dir, AttentionList& attention, FileCompressor& compressor);
   ~Housekeeper();  // as Stop
   Housekeeper(const Housekeeper&) = delete;
   Housekeeper& operator=(const Housekeeper&) = delete;
 
-  const std::shared_ptr<AttentionList>& attention() const { return attention_; }
+  // It lets go of a log that is in another directory.
   void Add(const std::shared_ptr<RocksPartitionLog>& log) EXCLUDES(mutex_);
   void Stop();
 
-  // What the thread does every check interval, and all merging and compression that is to be done
+  // What the thread does every check interval, and all merging that is to be done
   // besides. For tests and measurements, which have their own time.
   void LookAtAll() EXCLUDES(work_mutex_);
 
@@ -75,7 +77,8 @@ class Housekeeper {
   static void Log(const std::vector<Moved>& moves);
 
   const Options options_;
-  const std::shared_ptr<AttentionList> attention_ = std::make_shared<AttentionList>();
+  const int log_dir_;
+  AttentionList* const attention_;
 
   // Held for a whole look; never by anybody who must not wait for the disk.
   Mutex work_mutex_;
@@ -88,7 +91,7 @@ class Housekeeper {
   std::vector<std::weak_ptr<RocksPartitionLog>> arrivals_ GUARDED_BY(mutex_);
   HousekeepingStats stats_ GUARDED_BY(mutex_);
 
-  const std::unique_ptr<FileCompressor> compressor_;
+  FileCompressor* const compressor_;
   std::thread thread_;  // last: it uses all of the above
 };
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <deque>
 #include <map>
 
 #include "engine/format/format.h"
@@ -39,5 +40,8 @@ class AttentionList {
   Listed listed_ GUARDED_BY(mutex_);
   bool stopped_ GUARDED_BY(mutex_) = false;
 };
+
+// One for each log directory. A partition is added to all, because it may be moving.
+using AttentionLists = std::deque<AttentionList>;
 
 }  // namespace gneiss::engine

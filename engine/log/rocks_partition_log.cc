@@ -393,7 +393,8 @@ std::int64_t RocksPartitionLog::size_bytes() const {
 }
 
 void RocksPartitionLog::AskForAttention(AttentionList::Look look) const {
-  if (attention_ != nullptr) attention_->Add(ref_, look);
+  if (attention_ == nullptr) return;
+  for (AttentionList& list : *attention_) list.Add(ref_, look);
 }
 
 void RocksPartitionLog::StartTruncation(const TruncationAim& aim, FetchedDone done) {

@@ -37,7 +37,7 @@ class RocksPartitionLog final : public ReplicaLog, public Recoverable {
     Offset high_watermark{0};  // as it was known then
     Replication replication = Replication::kNone;  // at first
     Clock* clock = &Clock::System();
-    std::shared_ptr<AttentionList> attention = nullptr;  // null: no housekeeper
+    std::shared_ptr<AttentionLists> attention = nullptr;  // null: no housekeeper
     RecoveryOptions recovery{};
   };
 
@@ -274,7 +274,7 @@ class RocksPartitionLog final : public ReplicaLog, public Recoverable {
   FoundTime PreferRemote(RemoteLog::TimeQuery query, FoundTime local) const EXCLUDES(mutex_);
   void AskForAttention(AttentionList::Look look) const;
 
-  const std::shared_ptr<AttentionList> attention_;
+  const std::shared_ptr<AttentionLists> attention_;
   Offset end_at_open_{0};
 
   Place place_ GUARDED_BY(mutex_);

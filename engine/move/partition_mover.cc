@@ -30,7 +30,7 @@ constexpr std::chrono::milliseconds kMoverPause{50};
 
 }  // namespace
 
-PartitionMover::PartitionMover(StoreSet& stores, MoveTable& table, Housekeeper& housekeeper,
+PartitionMover::PartitionMover(StoreSet& stores, MoveTable& table, Housekeepers& housekeeper,
                                Clock& clock)
     : stores_(stores),
       table_(table),
@@ -236,7 +236,8 @@ Result<PartitionMover::Outcome> PartitionMover::HandOver(Move& move) {
   GNEISS_FAULT_POINT("move.before_erase");
   source->Erase(move.log->ref());
   housekeeper_.Add(move.log);  // which keeps what it knows of files
-  housekeeper_.attention()->Add(move.log->ref(), AttentionList::Look::kSpace);
+  for (AttentionList& list : *housekeeper_.attention())
+    list.Add(move.log->ref(), AttentionList::Look::kSpace);
   {
     MutexLock lock(mutex_);
     ++stats_.finished;

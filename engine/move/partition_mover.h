@@ -14,7 +14,7 @@
 #include "engine/api/partition_move.h"
 #include "engine/cleaner/throttle.h"
 #include "engine/format/format.h"
-#include "engine/housekeeping/housekeeper.h"
+#include "engine/housekeeping/housekeepers.h"
 #include "engine/log/rocks_partition_log.h"
 #include "engine/metadata/move_table.h"
 #include "engine/move/partition_copy.h"
@@ -34,7 +34,7 @@ namespace gneiss::engine {
 class PartitionMover {
  public:
   // All outlive it.
-  PartitionMover(StoreSet& stores, MoveTable& table, Housekeeper& housekeeper, Clock& clock);
+  PartitionMover(StoreSet& stores, MoveTable& table, Housekeepers& housekeeper, Clock& clock);
   ~PartitionMover();  // as Stop
   PartitionMover(const PartitionMover&) = delete;
   PartitionMover& operator=(const PartitionMover&) = delete;
@@ -98,7 +98,7 @@ class PartitionMover {
 
   StoreSet& stores_;
   MoveTable& table_;
-  Housekeeper& housekeeper_;
+  Housekeepers& housekeeper_;
   Clock& clock_;
   Throttle throttle_;
 
