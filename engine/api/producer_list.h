@@ -19,7 +19,13 @@ struct ColdProducerRange {
 // those of a log that is closed or deleted.
 Result<std::vector<ActiveProducer>> ListProducers(const PartitionLog& log,
                                                   const ColdProducerRange& range = {});
+bool HasColdProducers(const PartitionLog& log);
 // Those in memory.
 std::vector<ActiveProducer> CachedProducers(const PartitionLog& log);
+
+// Whether an append of this producer would read the state of cold producers, under the log's mutex.
+bool AppendReadsProducers(const PartitionLog& log, ProducerId id);
+// Brings that state into the page cache. Blocks. REQUIRES: AppendReadsProducers was true.
+void PrefetchProducers(const PartitionLog& log, ProducerId id);
 
 }  // namespace gneiss::engine

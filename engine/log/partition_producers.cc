@@ -5,6 +5,7 @@
 
 #include "engine/api/producer_list.h"
 #include "engine/log/rocks_partition_log.h"
+#include "protocol/base/disk_wait.h"
 
 namespace gneiss::engine {
 
@@ -13,9 +14,56 @@ TimestampMs RocksPartitionLog::ProducerDeadline() const {
   return options_.clock->WallMs() - config_.producer_id_expiration_ms;
 }
 
+Result<StoredProducers::Page> RocksPartitionLog::ReadProducerPage(ProducerId first,
+                                                                  std::size_t count) const {
+  const DiskWait wait;
+  while (true) {
+    std::shared_ptr<const Family> state, family;
+    {
+      const MutexLock lock(mutex_);
+      GNEISS_RETURN_IF_ERROR(CheckThere());
+      state = place_.store->shared_state();
+      family = family_;
+    }
+    auto page = StoredProducers(*state, family.get(), ref_).Read(first, count);
+    // After a move, the old store erases its producers.
+    if (const MutexLock lock(mutex_); family == family_) return page;
+  }
+}
+
+bool RocksPartitionLog::ReadsProducers(ProducerId id) const {
+  const MutexLock lock(mutex_);
+  return state_.producers().MayBeCold(id) || state_.producers().is_sweeping();
+}
+
+// The append meets a read error again, and reports it.
+void RocksPartitionLog::PrefetchProducers(ProducerId id) const {
+  static_cast<void>(ReadProducerPage(id, 0));
+  std::optional<ProducerId> swept;
+  {
+    const MutexLock lock(mutex_);
+    swept = state_.producers().sweep_from();
+  }
+  if (swept) static_cast<void>(ReadProducerPage(*swept, ProducerCache::kSweptPerBatch));
+}
+
+bool AppendReadsProducers(const PartitionLog& log, ProducerId id) {
+  const auto* const rocks = dynamic_cast<const RocksPartitionLog*>(&log);
+  return rocks != nullptr && rocks->ReadsProducers(id);
+}
+
+bool HasColdProducers(const PartitionLog& log) {
+  const auto* const rocks = dynamic_cast<const RocksPartitionLog*>(&log);
+  return rocks != nullptr && rocks->has_cold_producers();
+}
+
+void PrefetchProducers(const PartitionLog& log, ProducerId id) {
+  dynamic_cast<const RocksPartitionLog&>(log).PrefetchProducers(id);
+}
+
 Result<std::optional<ProducerId>> RocksPartitionLog::VisitProducers(
     const ColdProducerRange& range, TimestampMs deadline, const ProducerVisitor& visit) const {
-  constexpr std::size_t kPageSize = 256;  // appends go on between pages
+  constexpr std::size_t kPageSize = 256;
   ProducerState::Entries cached;
   std::optional<ProducerId> next;
   {
@@ -27,12 +75,7 @@ Result<std::optional<ProducerId>> RocksPartitionLog::VisitProducers(
     if (!ProducerState::IsIdleSince(entry, deadline)) visit(id, entry);
   }
   for (std::size_t left = range.count_max; next && left > 0;) {
-    StoredProducers::Page page;
-    {
-      const MutexLock lock(mutex_);
-      GNEISS_RETURN_IF_ERROR(CheckThere());
-      GNEISS_ASSIGN_OR_RETURN(page, stored_producers().Read(*next, std::min(left, kPageSize)));
-    }
+    GNEISS_ASSIGN_OR_RETURN(const auto page, ReadProducerPage(*next, std::min(left, kPageSize)));
     next = page.next;
     left -= page.producers.size();
     for (const auto& [id, entry] : page.producers) {

@@ -121,6 +121,13 @@ class RocksPartitionLog final : public ReplicaLog, public Recoverable {
                                                    TimestampMs deadline,
                                                    const ProducerVisitor& visit) const
       EXCLUDES(mutex_);
+  // See producer_list.h.
+  bool has_cold_producers() const EXCLUDES(mutex_) {
+    const MutexLock lock(mutex_);
+    return state_.producers().has_cold();
+  }
+  bool ReadsProducers(ProducerId id) const EXCLUDES(mutex_);
+  void PrefetchProducers(ProducerId id) const EXCLUDES(mutex_);
   TimestampMs ProducerDeadline() const EXCLUDES(mutex_);
   // Of the producers that have not expired.
   ProducerState::LastRecords LastRecordsOfProducers() const EXCLUDES(mutex_);
@@ -252,6 +259,9 @@ class RocksPartitionLog final : public ReplicaLog, public Recoverable {
   StoredProducers stored_producers() const REQUIRES(mutex_) {
     return {place_.store->state(), family_.get(), ref_};
   }
+  // Reads without the mutex, so it may be outdated.
+  Result<StoredProducers::Page> ReadProducerPage(ProducerId first, std::size_t count) const
+      EXCLUDES(mutex_);
   void RequestFamily() REQUIRES(mutex_);
   void NoteFacts(const Commit& commit) REQUIRES(mutex_);
   // Whose leave a write needs.

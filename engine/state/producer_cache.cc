@@ -16,7 +16,6 @@ constexpr std::size_t kCachedProducersMin = 32;
 // A cache grows this far just because it is full, and further only when cold producers return.
 constexpr std::size_t kFreeLoanMax = 1024, kFreeLoansMax = 65'536;
 constexpr std::size_t kMemoryPerLoanedEntry = 4096;
-constexpr std::size_t kSweptPerBatch = 64;
 
 std::atomic<std::size_t> loaned_entries = 0;
 std::atomic<std::size_t> fixed_cache_capacity = 0;

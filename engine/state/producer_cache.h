@@ -36,6 +36,8 @@ class ProducerCache : public ProducerState {
   std::vector<ProducerId> Expire(TimestampMs deadline, Offset taken);
   std::vector<ProducerId> Sweep(TimestampMs deadline, Offset taken, const StoredProducers& stored);
   bool is_sweeping() const { return sweep_from_.has_value(); }
+  std::optional<ProducerId> sweep_from() const { return sweep_from_; }
+  static constexpr std::size_t kSweptPerBatch = 64;
 
   bool has_cold() const { return cold_id_max_ >= ProducerId(0); }
   ProducerId cold_id_max() const { return cold_id_max_; }

@@ -93,6 +93,7 @@ class Store {
   void SetBudget(const StoreBudget& budget);
   rocksdb::DB& db() const { return database_->db(); }
   const Family& state() const { return *state_; }
+  std::shared_ptr<const Family> shared_state() const { return state_; }
   Committer& committer() { return *committer_; }
 
   // The partitions that have a family here.

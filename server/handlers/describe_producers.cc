@@ -13,6 +13,7 @@
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
+#include "server/net/dispatch/claim.h"
 #include "server/replica/partitions/partition_lookup.h"
 
 namespace gneiss::server {
@@ -32,38 +33,44 @@ DescribeProducersResponse::ProducerState Describe(const engine::ActiveProducer& 
   return state;
 }
 
-DescribeProducersResponse::PartitionResponse Describe(const PartitionFinder& finder,
-                                                      const std::string& topic,
-                                                      std::int32_t index) {
+boost::asio::awaitable<DescribeProducersResponse::PartitionResponse> Describe(
+    const RequestContext& ctx, const PartitionFinder& finder, const std::string& topic,
+    std::int32_t index) {
   DescribeProducersResponse::PartitionResponse answer;
   answer.partition_index = index;
   if (const Status name = CheckTopicName(topic); !name) {
     answer.error_code = ToWire(ErrorCode::kInvalidTopicException);
     answer.error_message = name.error().detail;
-    return answer;
+    co_return answer;
   }
   const PartitionLookup found = finder.FindReplica(topic, PartitionId(index));
   answer.error_code = ToWire(found.error);
   if (found.error == ErrorCode::kTopicAuthorizationFailed) {
     answer.error_message = UnauthorizedText(found.error);
   }
-  if (found.error != ErrorCode::kNone) return answer;
-  const auto producers = engine::ListProducers(*found.partition->log);
+  if (found.error != ErrorCode::kNone) co_return answer;
+  const engine::PartitionLog& log = *found.partition->log;
+  auto list = [&log] { return engine::ListProducers(log); };
+  const auto producers = engine::HasColdProducers(log) ? co_await ctx.broker()
+                                                             .queues()
+                                                             .log_dir(log.log_dir_index())
+                                                             .reads.Run(list, ClaimOf(ctx))
+                                                       : list();
   if (!producers) {
     answer.error_code = ToWire(ErrorCode::kKafkaStorageError);
-    return answer;
+    co_return answer;
   }
   for (const engine::ActiveProducer& producer : *producers) {
     answer.active_producers.push_back(Describe(producer));
   }
-  return answer;
+  co_return answer;
 }
 
 }  // namespace
 
 boost::asio::awaitable<DescribeProducersHandler::Response> DescribeProducersHandler::Handle(
     RequestContext& ctx, Request request) {
-  if (ctx.LeaveLoop()) co_return Response();  // cold producers are read from disk
+  if (ctx.LeaveLoop()) co_return Response();  // there may be many producers
   Broker& broker = ctx.broker();
   const Access access = AccessOf(ctx);
   const PartitionFinder finder(broker.partitions(), broker.metadata().image(),
@@ -75,7 +82,7 @@ boost::asio::awaitable<DescribeProducersHandler::Response> DescribeProducersHand
     auto& topic_answer = response.topics.emplace_back();
     for (const std::int32_t index : topic.partition_indexes) {
       const auto& answer =
-          topic_answer.partitions.emplace_back(Describe(finder, topic.name, index));
+          topic_answer.partitions.emplace_back(co_await Describe(ctx, finder, topic.name, index));
       if (!bound.Add(answer.active_producers.size() * sizeof(Response::ProducerState))) {
         co_return response;
       }

@@ -17,6 +17,7 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include "engine/api/commit_burst.h"
+#include "engine/api/producer_list.h"
 #include "protocol/base/big_endian.h"
 #include "protocol/records/record_batch.h"
 #include "protocol/records/validate.h"
@@ -309,6 +310,29 @@ void DropRefused(std::vector<Batch>& batches) {
   });
 }
 
+bool ReadsColdProducers(const Batch& batch) {
+  if (!*batch.validated) return false;
+  const records::BatchHeader& header = (*batch.validated)->header;
+  return header.has_producer_id() &&
+         engine::AppendReadsProducers(*batch.partition->log, header.producer_id);
+}
+
+// So that the event loop does not wait for a disk when it appends.
+asio::awaitable<void> PrefetchColdProducers(RequestContext& ctx,
+                                            const std::vector<Batch>& batches) {
+  for (const Batch& batch : batches) {
+    if (!ReadsColdProducers(batch)) continue;
+    const int dir = batch.partition->log->log_dir_index();
+    const RequestContext::LogDirHold hold = ctx.HoldForLogDir(dir);
+    if (!hold) throw WorkDropped();  // as in BeginAppends
+    auto work = [&batch] {
+      engine::PrefetchProducers(*batch.partition->log, (*batch.validated)->header.producer_id);
+      return true;
+    };
+    co_await ctx.broker().queues().log_dir(dir).reads.Run(work, ClaimOf(ctx));
+  }
+}
+
 // Counts the request's memory for each of its log directories, until that has written its batches.
 // False: one of them is stalled, and would take the memory of the others.
 bool HoldForLogDirs(RequestContext& ctx, std::vector<Batch>& batches) {
@@ -406,7 +430,7 @@ class PendingProduce final : public PendingResponse {
   explicit PendingProduce(RequestContext& ctx)
       : ctx_(ctx), relay_(CommitRelay::Of(ctx.executor())) {}
 
-  // False: the batches go to upstream or cannot be validated on the loop, and none was appended.
+  // False: the batches go to upstream or need another thread, and none was appended.
   bool Begin(ProduceRequest& request) {
     acks_ = request.acks;
     batches_ = PlanBatches(ctx_, request, response_);
@@ -415,6 +439,7 @@ class PendingProduce final : public PendingResponse {
     if (std::ranges::any_of(batches_, HasConditions)) return false;
     if (acks_ == kAllReplicas) DropUnsafe(batches_);
     if (!ValidateOnLoop(batches_, ctx_.version(), ctx_.broker().clock().WallMs())) return false;
+    if (std::ranges::any_of(batches_, ReadsColdProducers)) return false;
     engine::CommitBurst burst;
     appends_ = BeginAppends(ctx_, request, batches_, wait_);
     if (ctx_.frame_bytes() <= kSharedCommitBytesMax) relay_.WakeAfterTurn(burst);
@@ -481,6 +506,8 @@ asio::awaitable<ProduceHandler::Response> ProduceHandler::Handle(RequestContext&
     co_await ctx.broker().queues().cpu().Run(
         std::move(work), request.acks == kNoAnswer ? KeptClaimOf(ctx) : ClaimOf(ctx));
   }
+  if (std::ranges::any_of(batches, ReadsColdProducers))
+    co_await PrefetchColdProducers(ctx, batches);
   if (std::ranges::any_of(batches, NeedsSchemaIds)) {
     DropRefused(batches);
     co_await ValidateSchemaIds(ctx, batches);
