@@ -124,7 +124,7 @@ FOLDERS = {
         "delay share share/lag share/dead_letters replica/disks coordinator/runtime "
         "coordinator/group coordinator/transaction replica/fetch replica/replication "
         "replica/partitions net net/counters quota security security/authorizer metadata "
-        "coordinator/group/protocol upstream/client <boost/asio>",
+        "coordinator/group/protocol upstream/client base/loops <boost/asio>",
     "server/upstream":
         "upstream/topics upstream/proxy upstream/mirror upstream/forward upstream/offsets "
         "coordinator/group coordinator/group/offsets "

@@ -12,6 +12,7 @@
 #include "engine/api/partition_places.h"
 #include "engine/stores/descriptors.h"
 #include "server/admin/metrics/cluster_metrics.h"
+#include "server/admin/metrics/disk_scrape.h"
 #include "server/admin/metrics/process_metrics.h"
 #include "server/admin/metrics/queue_metrics.h"
 #include "server/admin/metrics/security_metrics.h"
@@ -604,12 +605,24 @@ std::vector<QueueStats> BrokerImpl::Queues() const {
   return stats;
 }
 
+std::string BrokerImpl::DiskMetricsText() const {
+  const auto add = [this](MetricFamilies& out) {
+    metrics_->AddFromDisksTo(out);
+    set_aside_->AddMetricsTo(out);
+  };
+  const auto longest_stall = [this] {
+    const std::chrono::nanoseconds queued(
+        std::ranges::max(Queues(), {}, &QueueStats::stall_ns).stall_ns);
+    return std::max(queued, std::ranges::max(engine::WriteStalls(*engine_)));
+  };
+  return ScrapeDisks(queues_.metrics(), add, longest_stall);
+}
+
 std::string BrokerImpl::MetricsText() const {
   MetricFamilies families;
   AddProcessMetrics(families);
   if (data_is_open_) {
     metrics_->AddTo(families);
-    set_aside_->AddMetricsTo(families);
     remote::AddTieredStorageMetrics(config_, remote_tier_.get(), families);
     AddUpstreamMetrics(upstream_ != nullptr ? &upstream_->client() : nullptr, families);
     DiskStats disks = cluster_ != nullptr
@@ -631,7 +644,7 @@ std::string BrokerImpl::MetricsText() const {
   if (colocated_ != nullptr) colocated_->AddMetricsTo(families, tls);
   AddSecurityMetrics(tls, families);
   std::string text = families.Text();
-  if (data_is_open_) text += telemetry_->MetricsText();
+  if (data_is_open_) text += DiskMetricsText() + telemetry_->MetricsText();
   return text;
 }
 

@@ -165,6 +165,7 @@ class BrokerImpl final : public Broker {
   // What HTTP asks for, on its threads, from before the data is open until Stop.
   PageSources Sources();
   std::vector<QueueStats> Queues() const;
+  std::string DiskMetricsText() const;
   std::string MetricsText() const;
   Readiness CheckReadiness() const;
   void CloseConnections();

@@ -5,6 +5,7 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/group_lag.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/loop_lag.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/disk_scrape.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/metric_families.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/partition_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/process_metrics.cc

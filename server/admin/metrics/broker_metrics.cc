@@ -35,9 +35,12 @@ void BrokerMetrics::AddTo(MetricFamilies& out) const {
   AddFetchSessions(out);
   AddQuotas(out);
   AddReplicationMetrics(parts_.replication, out);
+  AddTransactionMetrics(parts_.transactions.Metrics(), parts_.clock.WallMs(), out);
+}
+
+void BrokerMetrics::AddFromDisksTo(MetricFamilies& out) const {
   AddStorage(out);
   AddGroups(out);
-  AddTransactionMetrics(parts_.transactions.Metrics(), parts_.clock.WallMs(), out);
 }
 
 void BrokerMetrics::AddLoops(MetricFamilies& out) const {

@@ -66,6 +66,7 @@ class BrokerMetrics {
   explicit BrokerMetrics(Parts parts) : parts_(std::move(parts)) {}
 
   void AddTo(MetricFamilies& out) const;
+  void AddFromDisksTo(MetricFamilies& out) const;  // the rest, which hangs if a disk does
 
  private:
   void AddDelays(MetricFamilies& out) const;

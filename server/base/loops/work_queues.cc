@@ -25,7 +25,8 @@ WorkQueues::WorkQueues(const std::vector<std::filesystem::path>& log_dirs, std::
       cpu_(Add({"cpu", owner_}, 1)),
       key_index_(Add({"key_index", owner_}, ThreadsForCores(2, 2))),
       all_log_dirs_(Add({"all_log_dirs", owner_}, 2)),
-      admin_(Add({"admin", owner_}, 4)) {
+      admin_(Add({"admin", owner_}, 4)),
+      metrics_(Add({"metrics", owner_}, 8)) {
   for (const std::filesystem::path& dir : log_dirs) {
     log_dirs_.push_back(
         {.reads = Add({"read", dir}, 1),

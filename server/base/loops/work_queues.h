@@ -36,6 +36,7 @@ class WorkQueues {
   WorkQueue& key_index() { return key_index_; }
   WorkQueue& all_log_dirs() { return all_log_dirs_; }  // requests that may wait for any of them
   WorkQueue& admin() { return admin_; }
+  WorkQueue& metrics() { return metrics_; }
   // `index`: PartitionLog::log_dir_index.
   const LogDir& log_dir(int index) const { return log_dirs_.at(static_cast<std::size_t>(index)); }
 
@@ -52,7 +53,7 @@ class WorkQueues {
   const std::string owner_;
   WorkQueue background_;
   std::deque<WorkQueue> others_;
-  WorkQueue &logins_, &security_files_, &cpu_, &key_index_, &all_log_dirs_, &admin_;
+  WorkQueue &logins_, &security_files_, &cpu_, &key_index_, &all_log_dirs_, &admin_, &metrics_;
   std::vector<LogDir> log_dirs_;
 };
 
