@@ -552,10 +552,12 @@ std::chrono::milliseconds Connection::idle_max() const {
 
 void Connection::ArmIdleTimer() {
   const std::chrono::milliseconds idle_max = this->idle_max();
-  if (idle_max.count() < 0) return;
   // A request that is being served for long is not idleness: look again after as long.
-  const TimePoint since = in_flight_.empty() ? last_active() : std::chrono::steady_clock::now();
-  idle_timer_.expires_at((is_authenticated() ? since : opened_) + idle_max);
+  const TimePoint now = std::chrono::steady_clock::now();
+  const TimePoint since = in_flight_.empty() ? last_active() : now;
+  const TimePoint idle_at = idle_max.count() < 0 ? TimePoint::max() : since + idle_max;
+  idle_timer_.expires_at(is_authenticated() ? std::min(idle_at, now + limits::kEndedInputMax)
+                                            : opened_ + idle_max);
   idle_timer_.async_wait([self = shared_from_this()](boost::system::error_code error) {
     if (!error) self->CloseIfIdle();
   });
@@ -571,6 +573,9 @@ void Connection::CloseIfIdle() {
   if (in_flight_.empty() && idle_max().count() >= 0 && idle_for >= idle_max()) {
     VLOG(1) << "closing an idle connection peer=" << peer_;
     Close(CloseReason::kIdle);
+  } else if (!in_flight_.empty() && idle_for >= limits::kEndedInputMax &&
+             info_.presence->HasLeft(idle_for)) {
+    Close(CloseReason::kPeer);  // ReadLoop does not see that while its next request waits
   } else if (!closed_) {
     ArmIdleTimer();
   }
