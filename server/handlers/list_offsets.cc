@@ -354,6 +354,7 @@ asio::awaitable<void> AskUpstream(RequestContext& ctx, const ListOffsetsRequest&
   std::vector<UpstreamOffsetQuery> queries;
   std::map<TopicPartition, LocalOffset> answers;
   std::chrono::seconds wait = kUpstreamLookupWait;
+  PartitionTable::Cursor cursor;
   for (std::size_t i = 0; i < request.topics.size(); ++i) {
     std::unordered_map<std::int32_t, std::int64_t> timestamps;
     bool names_epoch = false;
@@ -365,8 +366,8 @@ asio::awaitable<void> AskUpstream(RequestContext& ctx, const ListOffsetsRequest&
     for (OffsetAnswer& answer : response.topics[i].partitions) {
       const std::int64_t timestamp = timestamps[answer.partition_index];
       if (answer.error_code != 0 || timestamp < kMaxTimestamp) continue;
-      PartitionPtr partition = ctx.broker().partitions().Find(request.topics[i].name,
-                                                              PartitionId(answer.partition_index));
+      PartitionPtr partition = ctx.broker().partitions().FindNext(
+          cursor, request.topics[i].name, PartitionId(answer.partition_index), /*must_lead=*/true);
       if (partition == nullptr || !partition->config->link.IsCopy()) continue;
       // A follower needs the local log's offsets. Some clients send a replica id too, but no epoch.
       if (request.replica_id >= 0 && names_epoch && partition->replicas != nullptr) continue;

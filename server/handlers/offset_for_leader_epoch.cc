@@ -72,11 +72,12 @@ boost::asio::awaitable<void> ExtendToUpstreamEnds(RequestContext& ctx,
                                                   OffsetForLeaderEpochResponse& response) {
   std::vector<UpstreamOffsetQuery> queries;
   std::vector<OffsetForLeaderEpochResponse::EpochEndOffset*> answers;
+  PartitionTable::Cursor cursor;
   for (auto& topic : response.topics) {
     for (auto& answer : topic.partitions) {
       if (answer.error_code != 0 || answer.end_offset < 0) continue;
-      PartitionPtr copy =
-          ctx.broker().partitions().Find(topic.topic, PartitionId(answer.partition));
+      PartitionPtr copy = ctx.broker().partitions().FindNext(
+          cursor, topic.topic, PartitionId(answer.partition), /*must_lead=*/true);
       if (copy == nullptr || !copy->config->link.IsCopy()) continue;
       const CopyStatus status = ctx.broker().upstream()->copies().StatusOf(*copy);
       if (status.is_detached) continue;

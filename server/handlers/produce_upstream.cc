@@ -120,12 +120,14 @@ boost::asio::awaitable<void> PassedWrites::Admit(std::vector<ProduceBatch>& batc
 // All or none: a pass that waited for another would keep its promotion from completing.
 bool PassedWrites::TryToAdmit(std::vector<ProduceBatch>& batches) {
   PromotionGate& gate = ctx_.broker().upstream()->proxy().writes().promotions();
+  PartitionTable::Cursor cursor;
   for (ProduceBatch& batch : batches) {
     if (!batch.partition->config->link.IsMirror()) continue;
     // In this order: the gate opens once the partition is local.
     auto pass = gate.Enter(*batch.partition, Clock::System().Now());
     const TopicPartition& tp = batch.partition->tp;
-    PartitionPtr current = ctx_.broker().partitions().Find(tp.topic, tp.partition);
+    PartitionPtr current =
+        ctx_.broker().partitions().FindNext(cursor, tp.topic, tp.partition, /*must_lead=*/true);
     if (current != nullptr && current->log == batch.partition->log)
       batch.partition = std::move(current);
     if (!IsPassedThrough(batch)) continue;

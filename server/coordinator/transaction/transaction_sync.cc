@@ -31,8 +31,9 @@ void TransactionSync::Sync(const std::set<TopicPartition>& partitions,
   const auto finish_one = [left, once](const Status& status) {
     if (!status || --*left == 0) once->Call(status);
   };
+  PartitionTable::Cursor cursor;
   for (const TopicPartition& tp : partitions) {
-    const PartitionPtr led = table_.Find(tp.topic, tp.partition);
+    const PartitionPtr led = table_.FindNext(cursor, tp.topic, tp.partition, /*must_lead=*/true);
     if (led == nullptr || led->config->flush_messages == 1) continue;
     ++*left;
     led->log->Sync(finish_one);
