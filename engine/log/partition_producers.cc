@@ -14,8 +14,8 @@ TimestampMs RocksPartitionLog::ProducerDeadline() const {
   return options_.clock->WallMs() - config_.producer_id_expiration_ms;
 }
 
-Result<StoredProducers::Page> RocksPartitionLog::ReadProducerPage(ProducerId first,
-                                                                  std::size_t count) const {
+template <class Reader>
+std::invoke_result_t<Reader, StoredProducers> RocksPartitionLog::ReadProducers(Reader read) const {
   const DiskWait wait;
   while (true) {
     std::shared_ptr<const Family> state, family;
@@ -25,31 +25,34 @@ Result<StoredProducers::Page> RocksPartitionLog::ReadProducerPage(ProducerId fir
       state = place_.store->shared_state();
       family = family_;
     }
-    auto page = StoredProducers(*state, family.get(), ref_).Read(first, count);
+    auto result = read(StoredProducers(*state, family.get(), ref_));
     // After a move, the old store erases its producers.
-    if (const MutexLock lock(mutex_); family == family_) return page;
+    if (const MutexLock lock(mutex_); family == family_) return result;
   }
 }
 
-bool RocksPartitionLog::ReadsProducers(ProducerId id) const {
+bool RocksPartitionLog::AppendReadsProducers(ProducerId id) const {
   const MutexLock lock(mutex_);
   return state_.producers().MayBeCold(id) || state_.producers().is_sweeping();
 }
 
 // The append meets a read error again, and reports it.
 void RocksPartitionLog::PrefetchProducers(ProducerId id) const {
-  static_cast<void>(ReadProducerPage(id, 0));
+  static_cast<void>(ReadProducers([id](const StoredProducers& stored) { return stored.Find(id); }));
   std::optional<ProducerId> swept;
   {
     const MutexLock lock(mutex_);
     swept = state_.producers().sweep_from();
   }
-  if (swept) static_cast<void>(ReadProducerPage(*swept, ProducerCache::kSweptPerBatch));
+  if (!swept) return;
+  static_cast<void>(ReadProducers([first = *swept](const StoredProducers& stored) {
+    return stored.Read(first, ProducerCache::kSweptPerBatch);
+  }));
 }
 
 bool AppendReadsProducers(const PartitionLog& log, ProducerId id) {
   const auto* const rocks = dynamic_cast<const RocksPartitionLog*>(&log);
-  return rocks != nullptr && rocks->ReadsProducers(id);
+  return rocks != nullptr && rocks->AppendReadsProducers(id);
 }
 
 bool HasColdProducers(const PartitionLog& log) {
@@ -75,7 +78,9 @@ Result<std::optional<ProducerId>> RocksPartitionLog::VisitProducers(
     if (!ProducerState::IsIdleSince(entry, deadline)) visit(id, entry);
   }
   for (std::size_t left = range.count_max; next && left > 0;) {
-    GNEISS_ASSIGN_OR_RETURN(const auto page, ReadProducerPage(*next, std::min(left, kPageSize)));
+    const auto read = [first = *next, count = std::min(left, kPageSize)](
+                          const StoredProducers& stored) { return stored.Read(first, count); };
+    GNEISS_ASSIGN_OR_RETURN(const auto page, ReadProducers(read));
     next = page.next;
     left -= page.producers.size();
     for (const auto& [id, entry] : page.producers) {

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <vector>
 
 #include "engine/api/partition_log.h"
@@ -126,7 +127,7 @@ class RocksPartitionLog final : public ReplicaLog, public Recoverable {
     const MutexLock lock(mutex_);
     return state_.producers().has_cold();
   }
-  bool ReadsProducers(ProducerId id) const EXCLUDES(mutex_);
+  bool AppendReadsProducers(ProducerId id) const EXCLUDES(mutex_);
   void PrefetchProducers(ProducerId id) const EXCLUDES(mutex_);
   TimestampMs ProducerDeadline() const EXCLUDES(mutex_);
   // Of the producers that have not expired.
@@ -260,8 +261,8 @@ class RocksPartitionLog final : public ReplicaLog, public Recoverable {
     return {place_.store->state(), family_.get(), ref_};
   }
   // Reads without the mutex, so it may be outdated.
-  Result<StoredProducers::Page> ReadProducerPage(ProducerId first, std::size_t count) const
-      EXCLUDES(mutex_);
+  template <class Reader>
+  std::invoke_result_t<Reader, StoredProducers> ReadProducers(Reader read) const EXCLUDES(mutex_);
   void RequestFamily() REQUIRES(mutex_);
   void NoteFacts(const Commit& commit) REQUIRES(mutex_);
   // Whose leave a write needs.
