@@ -9,7 +9,7 @@ namespace gneiss::server {
 // What the metrics show of a queue, whether it is for threads or for memory.
 struct QueueStats {
   std::string name;
-  std::string owner{};  // a log directory, "controller", or "" for the broker or proxy
+  std::string owner{};  // a log directory or loop, "controller", or "" for the broker or proxy
   std::uint64_t waiting = 0;
   std::uint64_t oldest_wait_ns = 0;
   std::uint64_t started = 0;

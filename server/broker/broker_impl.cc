@@ -20,6 +20,7 @@
 #include "server/backup/backup_service.h"
 #include "server/base/address_text.h"
 #include "server/base/limits.h"
+#include "server/base/loops/bulk_queue.h"
 #include "server/broker/bootstrap_access.h"
 #include "server/broker/cluster_readiness.h"
 #include "server/broker/coordinator_handback.h"
@@ -596,6 +597,9 @@ PageSources BrokerImpl::Sources() {
 std::vector<QueueStats> BrokerImpl::Queues() const {
   std::vector<QueueStats> stats = queues_.Stats();
   work_loops_.AddStatsTo(stats);
+  for (std::size_t i = 0; i < loops_.size(); ++i)
+    stats.emplace_back(BulkQueue::Of(loops_[i]->loop.executor()).Stats()).owner =
+        "loop-" + std::to_string(i);
   stats.push_back(connection_services_.response_memory->Stats());
   MemoryBudget& requests = *connection_services_.request_memory;
   stats.push_back(requests.waits().Stats("request_memory", clock().Now()));

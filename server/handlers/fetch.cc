@@ -14,6 +14,7 @@
 #include "server/base/error_mapping.h"
 #include "server/base/isolation_level.h"
 #include "server/base/limits.h"
+#include "server/base/loops/bulk_queue.h"
 #include "server/config/config_schema.h"
 #include "server/config/effective_config.h"
 #include "server/config/setting_hints.h"
@@ -23,6 +24,7 @@
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
 #include "server/net/dispatch/charge.h"
+#include "server/net/dispatch/claim.h"
 #include "server/replica/fetch/disk_fetch.h"
 #include "server/replica/fetch/fetch_memory_budget.h"
 #include "server/replica/fetch/fetch_messages.h"
@@ -253,7 +255,11 @@ asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access,
   std::optional<CopyFetch> copies;
   std::optional<TimePoint> remote_deadline;
   MemoryTurn memory(ctx);
+  BulkQueue* const bulk =
+      ctx.connection().fetches_little ? nullptr : &BulkQueue::Of(ctx.executor());
   while (true) {
+    if (bulk != nullptr && bulk->is_busy() && !co_await bulk->Wait(ClaimOf(ctx)))
+      throw WorkDropped();
     if (memory.is_needed()) memory.Enqueue([] {});
     Look look = LookUp(ctx.broker(), *access, scope, terms);
     // A consumer that waits at the leader is told when another broker takes over.
@@ -262,7 +268,9 @@ asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access,
     if (copies) co_await copies->Prepare(look.items);
     FetchPass pass(look.items, terms.limits);
     pass.TakeFrom(ctx.connection().cold_reads.get());
-    if (pass.Run() == FetchPass::Progress::kNeedsThread) co_await FinishFromDisks(ctx, pass);
+    const FetchPass::Progress progress = pass.Run();
+    if (bulk != nullptr) bulk->Charge(pass.readable_bytes());
+    if (progress == FetchPass::Progress::kNeedsThread) co_await FinishFromDisks(ctx, pass);
     look.answers = pass.TakeAnswers();
     if (copies) last |= co_await copies->ReadMisses(look.items, look.answers);
     // Whatever the client's limits are, an empty response waits for a download.

@@ -14,6 +14,7 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include "protocol/frame.h"
+#include "server/base/loops/bulk_queue.h"
 #include "server/net/connection_request.h"
 #include "server/net/dispatch/api_server.h"
 #include "server/net/dispatch/claim.h"
@@ -341,6 +342,8 @@ void Connection::Answer(const Request& request, wire::Writer& out) {
   // Followers are few, and what they hold must not take from the clients.
   if (uncharged > limits::kReadAheadBytes && info_.response_account != nullptr && !is_replica_)
     output_charge_ = info_.response_account->Charge(uncharged + responses_.output_bytes());
+  if (request.api_key() == ApiKey::kFetch) info_.fetches_little = bytes <= BulkQueue::kSmallBytes;
+  if (bytes > BulkQueue::kSmallBytes && bulk_lane_.empty()) bulk_lane_ = KeptClaimOf(request).lane;
   metrics_.of(request.api()).response_bytes.Add(bytes);
   responses_.Complete(request.slot(), std::move(fragments),
                       {&request.api(), request.received_at()});
@@ -387,6 +390,7 @@ bool Connection::TryWriteAll() {
 
 asio::awaitable<void> Connection::WriteLoop(std::shared_ptr<Connection> self) {
   Connection& c = *self;
+  BulkQueue& bulk = BulkQueue::Of(c.socket_.get_executor());
   std::size_t written_at_once = 0;
   while (!c.closed_) {
     if (c.responses_.closing()) {
@@ -401,6 +405,11 @@ asio::awaitable<void> Connection::WriteLoop(std::shared_ptr<Connection> self) {
       co_await c.output_.Wait();
       continue;
     }
+    const bool is_bulk = !c.is_replica_ && c.responses_.output_bytes() > BulkQueue::kSmallBytes;
+    if (is_bulk && bulk.is_busy()) {
+      co_await bulk.Wait({c.bulk_lane_});
+      if (c.closed_) co_return;
+    }
     if (c.responses_.oldest_received_at() <
         std::chrono::steady_clock::now() - limits::kStaysInPageCache) {
       co_await LoadEvictedOutput(self);
@@ -408,12 +417,14 @@ asio::awaitable<void> Connection::WriteLoop(std::shared_ptr<Connection> self) {
     }
     const Result<std::size_t> written = c.WriteSome();
     if (written) {
+      if (is_bulk) bulk.Charge(*written);
       written_at_once += *written;
       if (written_at_once < limits::kBytesPerLoopTurn || !c.responses_.has_output()) continue;
       // A peer that takes it as fast as it comes would keep the loop to the end.
       written_at_once = 0;
       co_await asio::post(c.socket_.get_executor(), asio::use_awaitable);
     } else if (written.error().code == Errc::kWouldBlock) {
+      if (is_bulk && c.tls_ != nullptr) bulk.Charge(limits::kTlsBytesPerWrite);
       written_at_once = 0;
       c.GuardPinnedOutput();
       co_await c.socket_.async_wait(asio::ip::tcp::socket::wait_write,

@@ -171,6 +171,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   FrameReader reader_;
   ResponseQueue responses_;
   SendBuffer send_buffer_;
+  std::string bulk_lane_;                      // of its first large response
   std::shared_ptr<const void> output_charge_;  // for what it has besides records
   const std::unique_ptr<SaslSession> sasl_;    // null: the listener's protocol has none
   std::function<void(Connection&)> on_closed_;

@@ -2,6 +2,7 @@
 target_sources(gneiss_server PRIVATE
   await_callback.cc
   block_on.cc
+  bulk_queue.cc
   client_presence.cc
   fair_queue.cc
   loop_standby.cc
@@ -17,5 +18,6 @@ target_compile_definitions(gneiss_asio PUBLIC ${GNEISS_ASIO_DEFINITIONS})
 target_link_libraries(gneiss_server PUBLIC gneiss_asio)
 
 gneiss_test(loops_test
-  SOURCES commit_relay_test.cc fair_queue_test.cc pause_detector_test.cc work_queue_test.cc
+  SOURCES bulk_queue_test.cc commit_relay_test.cc fair_queue_test.cc pause_detector_test.cc
+    work_queue_test.cc
   DEPS gneiss_server)

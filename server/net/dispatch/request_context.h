@@ -44,8 +44,9 @@ struct ConnectionInfo {
   Endpoint advertised;               // where this client is told to find this broker
   std::string client_software_name;  // from ApiVersions v3+
   std::string client_software_version;
-  Uuid client_instance;     // the one that it pushes metrics for (KIP-714); zero: none yet
-  bool is_replica = false;  // it has fetched as a follower
+  Uuid client_instance;         // the one that it pushes metrics for (KIP-714); zero: none yet
+  bool is_replica = false;      // it has fetched as a follower
+  bool fetches_little = false;  // its last Fetch had a small response
   // Both are null for a request from within the process.
   std::shared_ptr<ClientPresence> presence{};
   std::shared_ptr<ResponseAccount> response_account{};
