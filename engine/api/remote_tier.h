@@ -28,6 +28,12 @@ struct RemoteUsage {
   std::uint64_t waiting_partitions = 0;  // that cannot lead or follow without the bucket
 };
 
+// Of blocks, from when a read asks for them until they are downloaded or have failed.
+struct DownloadWaits {
+  std::uint64_t waiting = 0, oldest_ns = 0;
+  std::uint64_t ended = 0, ended_ns = 0;
+};
+
 struct RemoteStats {
   std::map<std::string, RemoteUsage> topics{};
   std::uint64_t is_writable = 0;
@@ -36,6 +42,7 @@ struct RemoteStats {
   std::uint64_t failed_requests = 0;
   std::uint64_t uploaded_bytes = 0;
   std::uint64_t downloaded_bytes = 0;
+  DownloadWaits downloads{};
 };
 
 // What the metadata say about the bucket.

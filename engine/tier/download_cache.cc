@@ -30,6 +30,7 @@ bool DownloadCache::Start(std::vector<Part> parts, Need need, Download download)
   for (const Part& part : parts) {
     if (entries_.contains(part.key)) return false;
     added[part.key] = {.bytes = part.bytes + kEntryOverheadBytes,
+                       .used_at = clock_.Now(),
                        .queue = &running_,
                        .place = keys.insert(keys.end(), part.key)};
     bytes += added[part.key].bytes;
@@ -61,6 +62,8 @@ void DownloadCache::Finish(const std::vector<Part>& parts, Result<std::vector<Va
     for (std::size_t i = 0; i < parts.size(); ++i) {
       Entry& entry = entries_.at(parts[i].key);
       entry.value = values ? std::move((*values)[i]) : Value(std::unexpected(values.error()));
+      ++waits_.ended;
+      waits_.ended_ns += AgeNs(entry);
       MoveTo(*entry.value ? unread_ : failed_, entry);
       for (Wake& wake : std::exchange(entry.waiters, {})) waiters.push_back(std::move(wake));
     }
@@ -114,6 +117,18 @@ void DownloadCache::EvictIdle() {
 std::size_t DownloadCache::bytes() const {
   const MutexLock lock(mutex_);
   return bytes_;
+}
+
+DownloadWaits DownloadCache::waits() const {
+  const MutexLock lock(mutex_);
+  DownloadWaits waits = waits_;
+  waits.waiting = running_.size();
+  if (!running_.empty()) waits.oldest_ns = AgeNs(entries_.at(running_.front()));
+  return waits;
+}
+
+std::uint64_t DownloadCache::AgeNs(const Entry& entry) const {
+  return static_cast<std::uint64_t>((clock_.Now() - entry.used_at).count());
 }
 
 void DownloadCache::MoveTo(Queue& queue, Entry& entry) {

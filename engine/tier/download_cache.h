@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/api/remote_tier.h"
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
@@ -51,6 +52,7 @@ class DownloadCache {
 
   void EvictIdle() EXCLUDES(mutex_);
   std::size_t bytes() const EXCLUDES(mutex_);
+  DownloadWaits waits() const EXCLUDES(mutex_);
   void Stop() { worker_.Stop(); }
 
  private:
@@ -67,6 +69,7 @@ class DownloadCache {
   void Finish(const std::vector<Part>& parts, Result<std::vector<Value>> values) EXCLUDES(mutex_);
   void MoveTo(Queue& queue, Entry& entry) REQUIRES(mutex_);
   bool EvictFirst(Queue& queue, TimePoint::duration unused_for) REQUIRES(mutex_);
+  std::uint64_t AgeNs(const Entry& entry) const;
   void EvictFailures() REQUIRES(mutex_);
 
   const std::size_t bytes_max_;
@@ -76,6 +79,7 @@ class DownloadCache {
   Queue running_ GUARDED_BY(mutex_), unread_ GUARDED_BY(mutex_), consumed_ GUARDED_BY(mutex_),
       failed_ GUARDED_BY(mutex_);
   std::size_t bytes_ GUARDED_BY(mutex_) = 0;
+  DownloadWaits waits_ GUARDED_BY(mutex_);
   std::map<const void*, TimePoint> readers_ GUARDED_BY(mutex_);
   TimePoint readers_pruned_at_ GUARDED_BY(mutex_){};
   Worker worker_;

@@ -36,8 +36,12 @@ TEST_F(DownloadCacheTest, OneDownloadWakesAllWhoNeedIt) {
   EXPECT_TRUE(Start(1, Need::kNow));
   EXPECT_FALSE(Start(1, Need::kNow));
   for (int i = 0; i < 2; ++i) EXPECT_FALSE(cache_.Find(KeyOf(1), [this] { woken_.count_down(); }));
+  clock_.Advance(3);
+  EXPECT_EQ(cache_.waits().oldest_ns, 3'000'000U);
   released_.count_down();
   woken_.wait();
+  EXPECT_EQ(cache_.waits().waiting, 0U);
+  EXPECT_EQ(cache_.waits().ended_ns, 3'000'000U);
   EXPECT_TRUE(cache_.Find(KeyOf(1), nullptr));
 }
 

@@ -114,6 +114,7 @@ class TierScheduler final : public RemoteTier {
     RemoteStats stats = store_->Stats();
     stats.is_writable = CheckWritable() ? 1 : 0;
     stats.cache_bytes = cache_->bytes();
+    stats.downloads = cache_->waits();
     tasks_.AddUsage(stats);
     return stats;
   }

@@ -605,6 +605,14 @@ std::vector<QueueStats> BrokerImpl::Queues() const {
   stats.push_back(requests.waits().Stats("request_memory", clock().Now()));
   for (int dir = 0; const auto& path : config_.log_dirs)
     stats.emplace_back(requests.backlogs().StatsOf(dir++)).owner = path;
+  if (data_is_open_ && remote_tier_ != nullptr) {
+    const engine::DownloadWaits blocks = remote_tier_->Stats().downloads;
+    stats.push_back({.name = "remote_read",
+                     .waiting = blocks.waiting,
+                     .oldest_wait_ns = blocks.oldest_ns,
+                     .started = blocks.ended,
+                     .wait_ns = blocks.ended_ns});
+  }
   if (colocated_ != nullptr) std::ranges::move(colocated_->Queues(), std::back_inserter(stats));
   return stats;
 }
