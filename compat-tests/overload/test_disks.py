@@ -3,6 +3,7 @@
 
 import contextlib
 import os
+import socket
 from typing import Any
 
 from harness import crowds, records
@@ -14,6 +15,7 @@ from overload_case import SECONDS, OverloadCase, metric_of
 
 LARGE = records.batch([os.urandom(900_000)])
 NEVER = 3_600_000
+TOPIC_RESOURCE = 2
 
 
 class DisksTest(OverloadCase):
@@ -69,6 +71,11 @@ class DisksTest(OverloadCase):
     def metric(self, name: str, **labels: object) -> float:
         return metric_of(page(self.node, "/metrics"), name, **labels)
 
+    def alter(self, topic: str, name: str, value: int) -> None:
+        configs = [{"Name": name, "Value": str(value)}]
+        change = {"ResourceType": TOPIC_RESOURCE, "ResourceName": topic, "Configs": configs}
+        self.call("IncrementalAlterConfigs", 1, Resources=[change])
+
     def readable(self) -> set[str]:
         fields = crowds.fetch_fields({"bad": [0], "good": [0]})
         topics = self.call("Fetch", crowds.FETCH_VERSION, **fields)["Responses"]
@@ -115,6 +122,36 @@ class DisksTest(OverloadCase):
             self.assertLess(self.metric("gneiss_request_memory_bytes"), 3 * (16 << 20))
         self.fill("bad", 1, records.batch([b"after the queued ones"]), 1)
 
+    def test_new_topics_and_retention_go_on_in_the_other_directory(self) -> None:
+        self.deploy([1])
+        with self.disk.being(State.HUNG):
+            self.alter("bad", "segment.bytes", 1 << 20)  # which changes RocksDB's options
+            fields = crowds.produce_fields("bad", records.batch([bytes(9000)]))
+            self.connect(self.node.place.port).send("Produce", crowds.PRODUCE_VERSION, fields)
+            stall = "gneiss_queue_disk_stall_seconds"
+            wait_until(lambda: self.metric(stall, queue="write") > 5, "the stall", SECONDS, 0.3)
+            self.create("new", 1100)  # for a further store
+            fields = crowds.produce_fields("new", records.batch([b"x"]), range(10))
+            self.nodes.call("Produce", crowds.PRODUCE_VERSION, **fields)
+            self.alter("good", "retention.bytes", 0)
+            earliest = [{"Name": "good", "Partitions": [{"Timestamp": -2}]}]
+
+            def log_start() -> Any:
+                listed = self.call("ListOffsets", 2, ReplicaId=-1, Topics=earliest)
+                return listed["Topics"][0]["Partitions"][0]["Offset"]
+
+            wait_until(log_start, "retention", SECONDS, 0.2)
+
+    def test_metrics_are_served_while_reads_hang(self) -> None:
+        self.deploy([1])
+        self.nodes.call("FindCoordinator", 2, Key="lagging")
+        offsets = [{"Name": "bad", "Partitions": [{"CommittedOffset": 0}]}]
+        self.nodes.call("OffsetCommit", 5, GroupId="lagging", Topics=offsets)
+        with self.disk.being(State.READS_HUNG):
+            for _ in range(10):
+                self.assertEqual(self.metric("gneiss_metrics_incomplete"), 1)
+        wait_until(lambda: self.metric("gneiss_metrics_incomplete") == 0, "all metrics", SECONDS)
+
     def test_a_follower_replicates_to_its_other_directory(self) -> None:
         partitions = 90  # their batches are more than a fetcher may hold
         self.deploy([2, 1, 3], partitions)
@@ -129,11 +166,42 @@ class DisksTest(OverloadCase):
 
 
 class OnlyDiskTest(OverloadCase):
-    def test_a_write_that_hangs_on_the_event_loop_stops_no_other_connection(self) -> None:
-        disk = Disk(self.folder)
-        variables = [f"{name}={value}" for name, value in disk.environment.items()]
-        self.start("num.network.threads=1", before=["env", *variables])
+    def setUp(self) -> None:
+        super().setUp()
+        self.disk = Disk(self.folder)
+        variables = [f"{name}={value}" for name, value in self.disk.environment.items()]
+        settings = ["num.network.threads=1", "gneiss.log.scan.bytes.per.second=0"]
+        self.start(*settings, before=["env", *variables])
         self.create("t", 1)
+
+    def test_a_cold_producer_waits_for_the_disk_alone(self) -> None:
+        def fields(producer: int) -> dict[str, Any]:
+            batch = records.batch([b"x"], producer_id=producer, epoch=0, sequence=0)
+            return crowds.produce_fields("t", batch)
+
+        for producer in range(2000):
+            self.call("Produce", crowds.PRODUCE_VERSION, **fields(producer))
+        self.broker.stop()
+        self.broker.start()
+        retry, other = self.connect(self.broker.port), self.connect(self.broker.port)
+        with self.disk.being(State.READS_HUNG):
+            retry.send("Produce", crowds.PRODUCE_VERSION, fields(1500))
+            wait_until(self.disk.has_stalled, "the read", SECONDS)
+            self.assertTrue(other.call("Metadata", 12)["Brokers"])
+        response: Any = retry.receive("Produce", crowds.PRODUCE_VERSION)
+        self.assertEqual(response["Responses"][0]["PartitionResponses"][0]["BaseOffset"], 1500)
+
+    def test_the_connection_of_a_client_that_gave_up_is_closed(self) -> None:
+        self.fill("t", 1, LARGE, 1)
+        with self.disk.being(State.HUNG):
+            self.client.send("Produce", crowds.PRODUCE_VERSION, crowds.produce_fields("t", LARGE))
+            self.client.send("Metadata", 12, {})
+            self.client.socket.shutdown(socket.SHUT_WR)
+            self.client.socket.settimeout(SECONDS)
+            self.assertEqual(self.client.socket.recv(1), b"")
+
+    def test_a_write_that_hangs_on_the_event_loop_stops_no_other_connection(self) -> None:
+        disk = self.disk
         self.fill("t", 1, LARGE, 20)  # it gets a segment, to which the loop writes itself
         small = records.batch([bytes(1000)])
         fields = crowds.produce_fields("t", small)
