@@ -23,6 +23,7 @@ jobs:
           - "last-release-.* upgrade mutations"
           - "asan-.*"
           - "tsan-.*"
+          - "cores-.*"
           - "kafka-tests-.*"
           - "soak-damage-.*"
           - "soak-(?!damage).*"
