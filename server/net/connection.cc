@@ -318,6 +318,7 @@ void Connection::Finish(Request& request, Status served, wire::Writer& out) {
     BreakOff(request.slot(), is_write ? CloseReason::kFailedWrite : CloseReason::kBadRequest,
              *request.close_reason());
   } else if (request.suppressed()) {
+    needs_no_responses_ = true;
     responses_.Complete(request.slot(), {}, {});
     metrics_.of(request.api()).total.Observe(services_.clock.Now() - request.received_at());
   } else {
@@ -584,7 +585,7 @@ void Connection::CloseIfIdle() {
   if (in_flight_.empty() && idle_max().count() >= 0 && idle_for >= idle_max()) {
     VLOG(1) << "closing an idle connection peer=" << peer_;
     Close(CloseReason::kIdle);
-  } else if (!in_flight_.empty() && idle_for >= limits::kEndedInputMax &&
+  } else if (!in_flight_.empty() && !needs_no_responses_ && idle_for >= limits::kEndedInputMax &&
              info_.presence->HasLeft(idle_for)) {
     Close(CloseReason::kPeer);  // ReadLoop does not see that while its next request waits
   } else if (!closed_) {

@@ -181,7 +181,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // any number of partitions.
   const ServedApi* large_api_ = nullptr;
   bool closed_ = false;
-  bool is_replica_ = false;  // as in info_, which a work loop may be changing
+  bool is_replica_ = false;          // as in info_, which a work loop may be changing
+  bool needs_no_responses_ = false;  // it has used acks=0, so its requests outlive its client
   bool retired_ = false;
   bool input_ended_ = false;
   bool has_last_response_ = false;                    // nothing is served after it
