@@ -310,6 +310,12 @@ void DropRefused(std::vector<Batch>& batches) {
   });
 }
 
+// After an error code, the connection's next request would overtake this one's retry.
+void CloseForStalledLogDir(RequestContext& ctx, std::vector<Batch>& batches) {
+  ctx.CloseConnection("a log directory of its Produce is stalled, and has no request memory left");
+  batches.clear();
+}
+
 bool ReadsColdProducers(const Batch& batch) {
   if (!*batch.validated) return false;
   const records::BatchHeader& header = (*batch.validated)->header;
@@ -318,18 +324,18 @@ bool ReadsColdProducers(const Batch& batch) {
 }
 
 // So that the event loop does not wait for a disk when it appends.
-asio::awaitable<void> PrefetchColdProducers(RequestContext& ctx,
-                                            const std::vector<Batch>& batches) {
+asio::awaitable<void> PrefetchColdProducers(RequestContext& ctx, std::vector<Batch>& batches,
+                                            Claim claim) {
   for (const Batch& batch : batches) {
     if (!ReadsColdProducers(batch)) continue;
     const int dir = batch.partition->log->log_dir_index();
     const RequestContext::LogDirHold hold = ctx.HoldForLogDir(dir);
-    if (!hold) throw WorkDropped();  // as in BeginAppends
+    if (!hold) co_return CloseForStalledLogDir(ctx, batches);
     auto work = [&batch] {
       engine::PrefetchProducers(*batch.partition->log, (*batch.validated)->header.producer_id);
       return true;
     };
-    co_await ctx.broker().queues().log_dir(dir).reads.Run(work, ClaimOf(ctx));
+    co_await ctx.broker().queues().log_dir(dir).producer_reads.Run(work, claim);
   }
 }
 
@@ -397,10 +403,7 @@ std::shared_ptr<Appends> BeginAppends(RequestContext& ctx, const ProduceRequest&
                                       std::optional<ReplicaWait>& wait) {
   DropRefused(batches);
   if (!HoldForLogDirs(ctx, batches)) {
-    // After an error code, the connection's next request would overtake this one's retry.
-    ctx.CloseConnection(
-        "a log directory of its Produce is stalled, and has no request memory left");
-    batches.clear();
+    CloseForStalledLogDir(ctx, batches);
     return Appends::Create(0);
   }
   if (ctx.broker().upstream() != nullptr) DropOvertaking(ctx, batches);
@@ -498,16 +501,18 @@ asio::awaitable<ProduceHandler::Response> ProduceHandler::Handle(RequestContext&
   if (request.acks == kAllReplicas) DropUnsafe(batches);
   const std::int16_t version = ctx.version();
   const TimestampMs now = ctx.broker().clock().WallMs();
+  const auto claim = [&] { return request.acks == kNoAnswer ? KeptClaimOf(ctx) : ClaimOf(ctx); };
   if (is_large || !ValidateOnLoop(batches, version, now)) {
     auto work = [&batches, version, now, &ctx] {
       const ThreadTime time(ctx);
       return Validate(batches, version, now, Unpacking::kAny);
     };
-    co_await ctx.broker().queues().cpu().Run(
-        std::move(work), request.acks == kNoAnswer ? KeptClaimOf(ctx) : ClaimOf(ctx));
+    co_await ctx.broker().queues().cpu().Run(std::move(work), claim());
   }
-  if (std::ranges::any_of(batches, ReadsColdProducers))
-    co_await PrefetchColdProducers(ctx, batches);
+  if (std::ranges::any_of(batches, ReadsColdProducers)) {
+    co_await PrefetchColdProducers(ctx, batches, claim());
+    if (batches.empty()) co_return response;
+  }
   if (std::ranges::any_of(batches, NeedsSchemaIds)) {
     DropRefused(batches);
     co_await ValidateSchemaIds(ctx, batches);

@@ -31,6 +31,7 @@ WorkQueues::WorkQueues(const std::vector<std::filesystem::path>& log_dirs, std::
     log_dirs_.push_back(
         {.reads = Add({"read", dir}, 1),
          .replica_reads = Add({"replica_read", dir}, ThreadsForCores(2, 4)),
+         .producer_reads = Add({"producer_read", dir}, ThreadsForCores(2, 4)),
          .coordinator_loads = Add({"coordinator_load", dir}, ThreadsForCores(2, 8))});
   }
   SetIoThreads(std::nullopt);
@@ -48,7 +49,8 @@ void WorkQueues::SetIoThreads(std::optional<std::size_t> threads) {
 
 TimePoint::duration WorkQueues::ReadStall(std::size_t log_dir) const {
   const LogDir& dir = log_dirs_.at(log_dir);
-  return std::max({dir.reads.Stall(), dir.replica_reads.Stall(), dir.coordinator_loads.Stall()});
+  return std::max({dir.reads.Stall(), dir.replica_reads.Stall(), dir.producer_reads.Stall(),
+                   dir.coordinator_loads.Stall()});
 }
 
 std::vector<QueueStats> WorkQueues::Stats() const {

@@ -19,6 +19,7 @@ class WorkQueues {
   struct LogDir {
     WorkQueue& reads;  // for clients
     WorkQueue& replica_reads;
+    WorkQueue& producer_reads;  // of cold producers
     WorkQueue& coordinator_loads;
   };
 
