@@ -400,9 +400,10 @@ std::vector<std::unique_ptr<StoreSet::StoreSlot>> StoreSet::PlanStores(
   }
   const auto cordoned = [&](const auto& entry) REQUIRES(mutex_) { return IsCordoned(entry.first); };
   if (!std::ranges::all_of(in_directory, cordoned)) std::erase_if(in_directory, cordoned);
-  std::erase_if(in_directory, [stalled = StalledDirectories()](const auto& entry) -> bool {
-    return stalled[entry.first];
-  });
+  const auto stalled = [all = StalledDirectories()](const auto& entry) -> bool {
+    return all[entry.first];
+  };
+  if (!std::ranges::all_of(in_directory, stalled)) std::erase_if(in_directory, stalled);
   std::size_t stores = 0;
   for (const auto& slot : slots_) {
     taken.insert(slot->id);
