@@ -63,8 +63,9 @@ void Housekeeper::Stop() {
 }
 
 void Housekeeper::Add(const std::shared_ptr<RocksPartitionLog>& log) {
+  const bool is_own = log->log_dir_index() == log_dir_;
   MutexLock lock(mutex_);
-  arrivals_.push_back(log);
+  arrivals_.emplace_back(log, is_own);
 }
 
 HousekeepingStats Housekeeper::stats() const {
@@ -123,16 +124,16 @@ void Housekeeper::LookAt(const AttentionList::Listed& listed) {
 }
 
 void Housekeeper::TakeArrivals() {
-  std::vector<std::weak_ptr<RocksPartitionLog>> arrivals;
+  Arrivals arrivals;
   {
     MutexLock lock(mutex_);
     arrivals.swap(arrivals_);
   }
-  for (const auto& arrived : arrivals) {
+  for (const auto& [arrived, is_own] : arrivals) {
     const std::shared_ptr<RocksPartitionLog> log = arrived.lock();
     if (log == nullptr) continue;
     keepers_.erase(log->ref());
-    if (log->log_dir_index() == log_dir_) keepers_.emplace(log->ref(), PartitionHousekeeper(log));
+    if (is_own) keepers_.emplace(log->ref(), PartitionHousekeeper(log));
   }
 }
 

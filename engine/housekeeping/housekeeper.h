@@ -54,6 +54,8 @@ class Housekeeper {
 
  private:
   using Keepers = std::map<format::PartitionRef, PartitionHousekeeper>;
+  // Each with whether it is in this directory.
+  using Arrivals = std::vector<std::pair<std::weak_ptr<RocksPartitionLog>, bool>>;
   struct Moved {
     TopicPartition tp;
     Offset from, to;
@@ -88,7 +90,7 @@ class Housekeeper {
   RetentionClock clock_ GUARDED_BY(work_mutex_){*options_.clock};
 
   mutable Mutex mutex_;
-  std::vector<std::weak_ptr<RocksPartitionLog>> arrivals_ GUARDED_BY(mutex_);
+  Arrivals arrivals_ GUARDED_BY(mutex_);
   HousekeepingStats stats_ GUARDED_BY(mutex_);
 
   FileCompressor* const compressor_;
