@@ -255,8 +255,7 @@ asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access,
   std::optional<CopyFetch> copies;
   std::optional<TimePoint> remote_deadline;
   MemoryTurn memory(ctx);
-  BulkQueue* const bulk =
-      ctx.connection().fetches_little ? nullptr : &BulkQueue::Of(ctx.executor());
+  BulkQueue* const bulk = BulkQueueOfFetch(ctx);
   while (true) {
     if (bulk != nullptr && bulk->is_busy() && !co_await bulk->Wait(ClaimOf(ctx)))
       throw WorkDropped();
@@ -268,9 +267,8 @@ asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access,
     if (copies) co_await copies->Prepare(look.items);
     FetchPass pass(look.items, terms.limits);
     pass.TakeFrom(ctx.connection().cold_reads.get());
-    const FetchPass::Progress progress = pass.Run();
-    if (bulk != nullptr) bulk->Charge(pass.readable_bytes());
-    if (progress == FetchPass::Progress::kNeedsThread) co_await FinishFromDisks(ctx, pass);
+    if (RunCharged(pass, bulk) == FetchPass::Progress::kNeedsThread)
+      co_await FinishFromDisks(ctx, pass);
     look.answers = pass.TakeAnswers();
     if (copies) last |= co_await copies->ReadMisses(look.items, look.answers);
     // Whatever the client's limits are, an empty response waits for a download.

@@ -416,16 +416,16 @@ asio::awaitable<void> Connection::WriteLoop(std::shared_ptr<Connection> self) {
       co_await LoadEvictedOutput(self);
       if (c.closed_) co_return;
     }
+    const TimePoint began = is_bulk ? Clock::System().Now() : TimePoint();
     const Result<std::size_t> written = c.WriteSome();
+    if (is_bulk) bulk.ChargeSince(began);
     if (written) {
-      if (is_bulk) bulk.Charge(*written);
       written_at_once += *written;
       if (written_at_once < limits::kBytesPerLoopTurn || !c.responses_.has_output()) continue;
       // A peer that takes it as fast as it comes would keep the loop to the end.
       written_at_once = 0;
       co_await asio::post(c.socket_.get_executor(), asio::use_awaitable);
     } else if (written.error().code == Errc::kWouldBlock) {
-      if (is_bulk && c.tls_ != nullptr) bulk.Charge(limits::kTlsBytesPerWrite);
       written_at_once = 0;
       c.GuardPinnedOutput();
       co_await c.socket_.async_wait(asio::ip::tcp::socket::wait_write,

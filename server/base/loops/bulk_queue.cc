@@ -15,6 +15,8 @@ namespace gneiss::server {
 
 namespace asio = boost::asio;
 
+constexpr std::chrono::microseconds kBulkSliceMin{300};
+
 BulkQueue& BulkQueue::Of(const asio::any_io_executor& executor) {
   asio::execution_context& context = asio::query(executor, asio::execution::context);
   return asio::use_service<BulkQueue>(static_cast<asio::io_context&>(context));
@@ -30,22 +32,21 @@ asio::awaitable<bool> BulkQueue::Wait(Claim claim) {
       enqueue, asio::use_awaitable, std::move(claim));
 }
 
-void BulkQueue::Charge(std::size_t bytes) {
-  bytes_ += bytes;
-  if (!is_busy_ && bytes_ >= limits::kBytesPerLoopTurn) Schedule();
+void BulkQueue::ChargeSince(TimePoint began) {
+  charged_ += Clock::System().Now() - began;
+  if (!is_busy_ && charged_ >= kBulkSliceMin) Schedule();
 }
 
 void BulkQueue::Schedule() {
   asio::post(loop_, [this, since = Clock::System().Now()] {
-    constexpr TimePoint::duration kSliceMin = std::chrono::microseconds(200);
     const TimePoint now = Clock::System().Now();
     const TimePoint end =
-        now + std::clamp<TimePoint::duration>(now - since, kSliceMin, limits::kLoopStretchMax);
+        now + std::clamp<TimePoint::duration>(now - since, kBulkSliceMin, limits::kLoopStretchMax);
     while (RunNext()) {
       if (Clock::System().Now() >= end) return Schedule();
     }
     is_busy_ = false;
-    bytes_ = 0;
+    charged_ = {};
   });
   is_busy_ = true;
 }

@@ -18,7 +18,9 @@ namespace gneiss::server {
 // loop's other handlers did, and then lets those run again.
 //
 //   if (bulk.is_busy()) co_await bulk.Wait(claim);
-//   bulk.Charge(Write());
+//   const TimePoint began = Clock::System().Now();
+//   Write();
+//   bulk.ChargeSince(began);
 //
 // Threads: its loop only, except Of and Stats.
 class BulkQueue final : public boost::asio::execution_context::service {
@@ -36,7 +38,7 @@ class BulkQueue final : public boost::asio::execution_context::service {
   // The caller's turn lasts until it suspends again. False: its client has left.
   // REQUIRES: is_busy().
   boost::asio::awaitable<bool> Wait(Claim claim);
-  void Charge(std::size_t bytes);
+  void ChargeSince(TimePoint began);
 
   QueueStats Stats() const EXCLUDES(mutex_);
 
@@ -47,7 +49,7 @@ class BulkQueue final : public boost::asio::execution_context::service {
 
   boost::asio::io_context& loop_;
   bool is_busy_ = false;
-  std::size_t bytes_ = 0;  // since it was last busy
+  TimePoint::duration charged_{};  // since it was last busy
   FairQueue::Dropped dropped_;
   mutable Mutex mutex_;
   FairQueue queue_ GUARDED_BY(mutex_){{.name = "bulk_transfer", .waiting_max = SIZE_MAX}};

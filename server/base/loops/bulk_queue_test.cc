@@ -23,8 +23,9 @@ class BulkQueueTest : public ::testing::Test {
       order_ += '-';
       co_return;
     }
+    const TimePoint began = Clock::System().Now();
     std::this_thread::sleep_for(limits::kLoopStretchMax);
-    bulk_.Charge(limits::kBytesPerLoopTurn);
+    bulk_.ChargeSince(began);
     order_ += claim.lane;
     if (order_.size() == 2) boost::asio::post(loop_, [this] { order_ += '.'; });
   }

@@ -47,6 +47,7 @@ asio::awaitable<void> FinishFromDisks(RequestContext& ctx, FetchPass& pass) {
   pass.TakeFrom(reads.get());
   ColdReads::Terms terms = ColdTermsOf(ctx, pass.limits());
   const TimePoint deadline = Clock::System().Now() + terms.patience;
+  BulkQueue* const bulk = BulkQueueOfFetch(ctx);
   do {
     terms.bytes_max = pass.bytes_left();
     bool is_read = reads->Start(pass.Missing(), terms);
@@ -58,9 +59,25 @@ asio::awaitable<void> FinishFromDisks(RequestContext& ctx, FetchPass& pass) {
       reads->StopAwaiting();
       pass.SkipMissing();
     }
-  } while (pass.Run() == FetchPass::Progress::kNeedsThread);
+    if (bulk != nullptr && bulk->is_busy() && !co_await bulk->Wait(ClaimOf(ctx)))
+      throw WorkDropped();
+  } while (RunCharged(pass, bulk) == FetchPass::Progress::kNeedsThread);
   ctx.AddThreadTime(reads->TakeThreadTime());
   if (reads->ClaimExpiry()) ExpireRegularly(ctx.executor(), reads);
+}
+
+BulkQueue* BulkQueueOfFetch(const RequestContext& ctx) {
+  const ConnectionInfo& connection = ctx.connection();
+  return connection.is_replica || connection.fetches_little ? nullptr
+                                                            : &BulkQueue::Of(ctx.executor());
+}
+
+FetchPass::Progress RunCharged(FetchPass& pass, BulkQueue* bulk) {
+  if (bulk == nullptr) return pass.Run();
+  const TimePoint began = Clock::System().Now();
+  const FetchPass::Progress progress = pass.Run();
+  bulk->ChargeSince(began);
+  return progress;
 }
 
 }  // namespace gneiss::server
