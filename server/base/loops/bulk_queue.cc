@@ -16,6 +16,8 @@ namespace gneiss::server {
 namespace asio = boost::asio;
 
 constexpr std::chrono::microseconds kBulkSliceMin{300};
+// It is read, handled, committed and written by different handlers.
+constexpr int kRoundsOfSmallRequest = 5;
 
 BulkQueue& BulkQueue::Of(const asio::any_io_executor& executor) {
   asio::execution_context& context = asio::query(executor, asio::execution::context);
@@ -34,21 +36,27 @@ asio::awaitable<bool> BulkQueue::Wait(Claim claim) {
 
 void BulkQueue::ChargeSince(TimePoint began) {
   charged_ += Clock::System().Now() - began;
-  if (!is_busy_ && charged_ >= kBulkSliceMin) Schedule();
+  if (!is_busy_ && charged_ >= kBulkSliceMin) Schedule(Clock::System().Now(), 1);
 }
 
-void BulkQueue::Schedule() {
-  asio::post(loop_, [this, since = Clock::System().Now()] {
-    const TimePoint now = Clock::System().Now();
-    const TimePoint end =
-        now + std::clamp<TimePoint::duration>(now - since, kBulkSliceMin, limits::kLoopStretchMax);
-    while (RunNext()) {
-      if (Clock::System().Now() >= end) return Schedule();
-    }
-    is_busy_ = false;
-    charged_ = {};
+// Lets the loop's other handlers run so many times.
+void BulkQueue::Schedule(TimePoint since, int rounds) {
+  asio::post(loop_, [this, since, rounds] {
+    const TimePoint::duration paused = Clock::System().Now() - since;
+    if (rounds > 1 && paused < limits::kLoopStretchMax) return Schedule(since, rounds - 1);
+    RunSlice(std::clamp<TimePoint::duration>(paused, kBulkSliceMin, limits::kLoopStretchMax));
   });
   is_busy_ = true;
+}
+
+void BulkQueue::RunSlice(TimePoint::duration time) {
+  const TimePoint end = Clock::System().Now() + time;
+  while (RunNext()) {
+    if (const TimePoint now = Clock::System().Now(); now >= end)
+      return Schedule(now, kRoundsOfSmallRequest);
+  }
+  is_busy_ = false;
+  charged_ = {};
 }
 
 bool BulkQueue::RunNext() {

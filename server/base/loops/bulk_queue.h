@@ -44,7 +44,8 @@ class BulkQueue final : public boost::asio::execution_context::service {
 
  private:
   void shutdown() override EXCLUDES(mutex_);
-  void Schedule();
+  void Schedule(TimePoint since, int rounds);
+  void RunSlice(TimePoint::duration time);
   bool RunNext() EXCLUDES(mutex_);  // false: none is left
 
   boost::asio::io_context& loop_;
