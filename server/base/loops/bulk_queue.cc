@@ -36,7 +36,7 @@ asio::awaitable<bool> BulkQueue::Wait(Claim claim) {
 
 void BulkQueue::ChargeSince(TimePoint began) {
   charged_ += Clock::System().Now() - began;
-  if (!is_busy_ && charged_ >= kBulkSliceMin) Schedule(Clock::System().Now(), 1);
+  if (!is_scheduled_ && charged_ >= kBulkSliceMin) Schedule(Clock::System().Now(), 1);
 }
 
 // Lets the loop's other handlers run so many times.
@@ -46,7 +46,7 @@ void BulkQueue::Schedule(TimePoint since, int rounds) {
     if (rounds > 1 && paused < limits::kLoopStretchMax) return Schedule(since, rounds - 1);
     RunSlice(std::clamp<TimePoint::duration>(paused, kBulkSliceMin, limits::kLoopStretchMax));
   });
-  is_busy_ = true;
+  is_scheduled_ = true;
 }
 
 void BulkQueue::RunSlice(TimePoint::duration time) {
@@ -55,7 +55,7 @@ void BulkQueue::RunSlice(TimePoint::duration time) {
     if (const TimePoint now = Clock::System().Now(); now >= end)
       return Schedule(now, kRoundsOfSmallRequest);
   }
-  is_busy_ = false;
+  is_scheduled_ = false;
   charged_ = {};
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 
@@ -34,7 +35,8 @@ class BulkQueue final : public boost::asio::execution_context::service {
   // REQUIRES: `executor` belongs to an io_context.
   static BulkQueue& Of(const boost::asio::any_io_executor& executor);
 
-  bool is_busy() const { return is_busy_; }
+  // A few consumers do not make it so: taking turns would cost them 3 %.
+  bool is_busy() const { return is_scheduled_ && charged_ >= std::chrono::milliseconds(2); }
   // The caller's turn lasts until it suspends again. False: its client has left.
   // REQUIRES: is_busy().
   boost::asio::awaitable<bool> Wait(Claim claim);
@@ -49,8 +51,8 @@ class BulkQueue final : public boost::asio::execution_context::service {
   bool RunNext() EXCLUDES(mutex_);  // false: none is left
 
   boost::asio::io_context& loop_;
-  bool is_busy_ = false;
-  TimePoint::duration charged_{};  // since it was last busy
+  bool is_scheduled_ = false;
+  TimePoint::duration charged_{};  // since a slice last left it empty
   FairQueue::Dropped dropped_;
   mutable Mutex mutex_;
   FairQueue queue_ GUARDED_BY(mutex_){{.name = "bulk_transfer", .waiting_max = SIZE_MAX}};
