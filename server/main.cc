@@ -25,6 +25,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/stores/descriptors.h"
 #include "protocol/base/backoff.h"
 #include "protocol/base/process_limits.h"
 #include "protocol/base/process_memory.h"
@@ -89,6 +90,14 @@ void RaiseFileLimit() {
   if (::setrlimit(RLIMIT_NOFILE, &limit) != 0) {
     LOG(WARNING) << "cannot raise the limit of open files";
   }
+}
+
+// Once a process has threads, each doubling of the table stops its caller for an RCU grace period.
+// That would be the accepting event loop, for tens of milliseconds, just when a crowd connects.
+void GrowDescriptorTable() {
+  constexpr std::uint64_t kDescriptors = 16'384;
+  const int last = static_cast<int>(std::min(kDescriptors, engine::DescriptorLimit())) - 1;
+  if (const int copy = ::fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, last); copy >= 0) ::close(copy);
 }
 
 // The roles of this process. The controller starts first and stops last: the broker needs a quorum
@@ -296,6 +305,7 @@ Status RestartBroker(BrokerOptions& options, const CommandLine& line, RunningRol
 // REQUIRES: the signals that stop the process are blocked.
 int Run(BrokerOptions options, std::unique_ptr<ThrowAwayCopy> copy, const CommandLine& line) {
   RaiseFileLimit();
+  GrowDescriptorTable();
   const std::optional<BrokerConfig> sole_voter =
       copy == nullptr ? SoleVoterConfig(line.properties, options.config) : std::nullopt;
   const bool has_quorum = sole_voter && HasQuorumDirectory(options.config);
@@ -344,6 +354,7 @@ int RunProxy(BrokerConfig config, const CommandLine& line) {
                    "and --standalone"});
   }
   RaiseFileLimit();
+  GrowDescriptorTable();
   for (const std::string& warning : UnreadSettingsWarnings(config)) LOG(WARNING) << warning;
   proxy::UseSmallThreadStacks();
   auto started =
