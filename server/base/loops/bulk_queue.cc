@@ -73,6 +73,12 @@ bool BulkQueue::RunNext() {
   return queue_.waiting() > 0;
 }
 
+bool BulkQueue::is_crowded() const {
+  constexpr std::size_t kCrowd = 8;
+  const MutexLock lock(mutex_);
+  return queue_.waiting() >= kCrowd;
+}
+
 QueueStats BulkQueue::Stats() const {
   const MutexLock lock(mutex_);
   QueueStats stats = queue_.Stats(Clock::System().Now());

@@ -42,6 +42,9 @@ class BulkQueue final : public boost::asio::execution_context::service {
   boost::asio::awaitable<bool> Wait(Claim claim);
   void ChargeSince(TimePoint began);
 
+  // Then turns should be short.
+  bool is_crowded() const EXCLUDES(mutex_);
+
   QueueStats Stats() const EXCLUDES(mutex_);
 
  private:

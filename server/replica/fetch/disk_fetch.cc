@@ -74,6 +74,7 @@ BulkQueue* BulkQueueOfFetch(const RequestContext& ctx) {
 
 FetchPass::Progress RunCharged(FetchPass& pass, BulkQueue* bulk) {
   if (bulk == nullptr) return pass.Run();
+  if (bulk->is_crowded()) pass.LimitBytesOnLoop(limits::kBytesPerLoopTurn);
   const TimePoint began = Clock::System().Now();
   const FetchPass::Progress progress = pass.Run();
   bulk->ChargeSince(began);

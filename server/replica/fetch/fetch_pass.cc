@@ -315,13 +315,13 @@ bool FetchPass::TakeOrRead(ColdRead& read) {
     read = std::move(*taken);
     return true;
   }
-  if (needs_thread_ || bytes_on_loop_ >= limits::kFetchBytesOnLoopMax) return false;
+  if (needs_thread_ || loop_bytes_left_ == 0) return false;
   const std::size_t wanted = read.limits.bytes_max;
   read.limits.tier = engine::ReadTier::kMemory;
-  read.limits.bytes_max = std::min(wanted, limits::kFetchBytesOnLoopMax - bytes_on_loop_);
+  read.limits.bytes_max = std::min(wanted, loop_bytes_left_);
   read.Perform(limits_.account);
   if (!read.view) return read.view.error().code != Errc::kWouldBlock;
-  bytes_on_loop_ += read.view->bytes;
+  loop_bytes_left_ -= std::min(loop_bytes_left_, read.view->bytes);
   return read.view->bytes > 0 || read.lacks_memory || read.limits.bytes_max == wanted;
 }
 

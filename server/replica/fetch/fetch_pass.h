@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/base/limits.h"
 #include "server/replica/fetch/cold_reads.h"
 #include "server/replica/fetch/fetch_target.h"
 #include "server/replica/fetch/fetched_partition.h"
@@ -76,6 +77,7 @@ class FetchPass {
   // diverging epoch, another broker to be asked. Partitions that are unknown do not count, they let
   // the others wait.
   bool must_answer() const { return must_answer_; }
+  void LimitBytesOnLoop(std::size_t bytes) { loop_bytes_left_ = std::min(loop_bytes_left_, bytes); }
   // A read was left out, since the account must wait.
   bool awaits_memory() const { return awaits_memory_; }
 
@@ -110,7 +112,7 @@ class FetchPass {
   std::vector<FetchedPartition> answers_;  // one per item
   std::size_t next_ = 0;                   // the item to be read next
   std::size_t bytes_ = 0;
-  std::size_t bytes_on_loop_ = 0;
+  std::size_t loop_bytes_left_ = limits::kFetchBytesOnLoopMax;
   bool is_full_ = false;       // the limit of the response has held a batch back
   bool needs_thread_ = false;  // so has the limit of an event loop
   const std::size_t views_max_ = ViewsMax();
