@@ -22,7 +22,7 @@ class DisksTest(OverloadCase):
     def deploy(
         self, replicas: list[int], partitions: int = 1, stall_timeout_ms: int = NEVER
     ) -> None:
-        """Each partition has a batch in an SST that has not been read yet."""
+        """Each first partition has batches in an SST that has not been read yet."""
         settings = {
             "gneiss.log.dir.stall.timeout.ms": str(stall_timeout_ms),
             "replica.lag.time.max.ms": str(NEVER),
@@ -46,6 +46,8 @@ class DisksTest(OverloadCase):
             fields = crowds.produce_fields(topic, records.batch([b"first"]), range(count))
             self.nodes.call("Produce", crowds.PRODUCE_VERSION, **fields)
             crowds.move_topic(self.client, topic, count, str(self.dirs[topic]))
+            for _ in range(2):  # for a segment, which the stop turns into an SST
+                self.nodes.call("Produce", crowds.PRODUCE_VERSION, **crowds.produce_fields(topic, LARGE))
         self.restart()
 
         def is_settled() -> bool:
@@ -77,12 +79,12 @@ class DisksTest(OverloadCase):
         self.call("IncrementalAlterConfigs", 1, Resources=[change])
 
     def readable(self) -> set[str]:
-        fields = crowds.fetch_fields({"bad": [0], "good": [0]})
+        fields = crowds.fetch_fields({"bad": [0], "good": [0]}, 2)
         topics = self.call("Fetch", crowds.FETCH_VERSION, **fields)["Responses"]
         return {one["Topic"] for one in topics if one["Partitions"][0]["Records"]}
 
     def read_hung_disk(self) -> None:
-        request = crowds.frame("Fetch", crowds.FETCH_VERSION, crowds.fetch_fields({"bad": [0]}))
+        request = crowds.frame("Fetch", crowds.FETCH_VERSION, crowds.fetch_fields({"bad": [0]}, 2))
         crowd = self.crowd(self.node.place.port, request, 300)
         self.assertTrue(crowd.run(self.disk.has_stalled, SECONDS))
 
@@ -145,7 +147,7 @@ class DisksTest(OverloadCase):
     def test_metrics_are_served_while_reads_hang(self) -> None:
         self.deploy([1])
         self.nodes.call("FindCoordinator", 2, Key="lagging")
-        offsets = [{"Name": "bad", "Partitions": [{"CommittedOffset": 0}]}]
+        offsets = [{"Name": "bad", "Partitions": [{"CommittedOffset": 2}]}]
         self.nodes.call("OffsetCommit", 5, GroupId="lagging", Topics=offsets)
         with self.disk.being(State.READS_HUNG):
             for _ in range(10):
@@ -170,26 +172,20 @@ class OnlyDiskTest(OverloadCase):
         super().setUp()
         self.disk = Disk(self.folder)
         variables = [f"{name}={value}" for name, value in self.disk.environment.items()]
-        settings = ["num.network.threads=1", "gneiss.log.scan.bytes.per.second=0"]
-        self.start(*settings, before=["env", *variables])
+        self.start("num.network.threads=1", before=["env", *variables])
         self.create("t", 1)
 
-    def test_a_cold_producer_waits_for_the_disk_alone(self) -> None:
+    def test_only_a_cold_producer_is_read_on_a_thread_of_its_directory(self) -> None:
         def fields(producer: int) -> dict[str, Any]:
             batch = records.batch([b"x"], producer_id=producer, epoch=0, sequence=0)
             return crowds.produce_fields("t", batch)
 
         for producer in range(2000):
             self.call("Produce", crowds.PRODUCE_VERSION, **fields(producer))
-        self.broker.stop()
-        self.broker.start()
-        retry, other = self.connect(self.broker.port), self.connect(self.broker.port)
-        with self.disk.being(State.READS_HUNG):
-            retry.send("Produce", crowds.PRODUCE_VERSION, fields(1500))
-            wait_until(self.disk.has_stalled, "the read", SECONDS)
-            self.assertTrue(other.call("Metadata", 12)["Brokers"])
-        response: Any = retry.receive("Produce", crowds.PRODUCE_VERSION)
-        self.assertEqual(response["Responses"][0]["PartitionResponses"][0]["BaseOffset"], 1500)
+        for producer, reads in (1999, 0), (7, 1):
+            retried = self.call("Produce", crowds.PRODUCE_VERSION, **fields(producer))
+            self.assertEqual(retried["Responses"][0]["PartitionResponses"][0]["BaseOffset"], producer)
+            self.assertEqual(self.metric("gneiss_queue_started_total", queue="producer_read"), reads)
 
     def test_the_connection_of_a_client_that_gave_up_is_closed(self) -> None:
         self.fill("t", 1, LARGE, 1)
