@@ -19,10 +19,18 @@ constexpr std::chrono::seconds kRunnerIdleMax{10};
 
 class WorkQueue::Runner final : public DiskWait::Observer {
  public:
-  void OnBegin() override { OnProgress(); }
-  void OnProgress() override { waits_since = Clock::System().Now(); }
-  void OnEnd() override { waits_since = TimePoint::max(); }
+  explicit Runner(WorkQueue& owner) : queue(owner) {}
+  void OnBegin() override { waits_since = Clock::System().Now(); }
+  void OnProgress() override {
+    const TimePoint now = Clock::System().Now();
+    if (now - waits_since.exchange(now) >= kUncachedWait) queue.disk_responded_at_ = now;
+  }
+  void OnEnd() override {
+    OnProgress();
+    waits_since = TimePoint::max();
+  }
 
+  WorkQueue& queue;
   std::atomic<TimePoint> waits_since = TimePoint::max();
   Runner* next = nullptr;
 };
@@ -88,7 +96,7 @@ void WorkQueue::StartRunners() {
 }
 
 void WorkQueue::RunJobs(TimePoint::duration idle_max) {
-  Runner self;
+  Runner self(*this);
   const DiskWait::Observation observation(self);
   mutex_.lock();
   self.next = std::exchange(runners_, &self);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <atomic>
+#include <chrono>
 #include <cstddef>
 #include <exception>
 #include <type_traits>
@@ -45,6 +47,9 @@ class WorkQueue {
   QueueStats Stats() const EXCLUDES(mutex_);
   // The longest time for which a running job has waited for a disk without progress (DiskWait).
   TimePoint::duration Stall() const EXCLUDES(mutex_);
+  // When such a wait last ended after kUncachedWait. The page cache may have served a shorter one.
+  TimePoint disk_responded_at() const { return disk_responded_at_; }
+  static constexpr std::chrono::milliseconds kUncachedWait{500};
 
   // Runs everything that is queued and ends the threads. Later work is destroyed, and with it a
   // coroutine that calls Run.
@@ -58,6 +63,7 @@ class WorkQueue {
   void RunJobs(TimePoint::duration idle_max) EXCLUDES(mutex_);
 
   WorkQueue* const spare_;
+  std::atomic<TimePoint> disk_responded_at_{};
   Worker threads_;
   mutable Mutex mutex_;
   CondVar work_, runner_ended_;

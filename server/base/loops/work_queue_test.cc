@@ -3,6 +3,7 @@
 
 #include <future>
 #include <new>
+#include <thread>
 #include <utility>
 
 #include <gtest/gtest.h>
@@ -67,6 +68,24 @@ TEST(WorkQueueTest, AHungLogDirectoryHoldsOnlyItsOwnThreads) {
   queues.Join();
   EXPECT_EQ(hung.Stats().started, 5U);
   EXPECT_EQ(queues.ReadStall(0).count(), 0);
+}
+
+TEST(WorkQueueTest, ADiskThatCompletesOtherSlowReadsIsNotStalled) {
+  WorkQueues queues({"slow"});
+  std::promise<void> recovery;
+  queues.log_dir(0).reads.Post([recovered = recovery.get_future()] {
+    const DiskWait wait;
+    recovered.wait();
+  });
+  EXPECT_TRUE(engine::testing::ComesTrue([&] { return queues.ReadStall(0).count() > 0; }));
+  queues.log_dir(0).replica_reads.Post([] {
+    const DiskWait wait;
+    std::this_thread::sleep_for(WorkQueue::kUncachedWait);
+  });
+  queues.log_dir(0).replica_reads.Join();
+  const TimePoint::duration stall = queues.ReadStall(0);
+  EXPECT_LE(stall + WorkQueue::kUncachedWait, queues.log_dir(0).reads.Stall());
+  recovery.set_value();
 }
 
 }  // namespace

@@ -49,8 +49,14 @@ void WorkQueues::SetIoThreads(std::optional<std::size_t> threads) {
 
 TimePoint::duration WorkQueues::ReadStall(std::size_t log_dir) const {
   const LogDir& dir = log_dirs_.at(log_dir);
-  return std::max({dir.reads.Stall(), dir.replica_reads.Stall(), dir.producer_reads.Stall(),
-                   dir.coordinator_loads.Stall()});
+  TimePoint::duration stall{};
+  TimePoint responded_at{};
+  for (const WorkQueue* const queue :
+       {&dir.reads, &dir.replica_reads, &dir.producer_reads, &dir.coordinator_loads}) {
+    stall = std::max(stall, queue->Stall());
+    responded_at = std::max(responded_at, queue->disk_responded_at());
+  }
+  return std::min(stall, Clock::System().Now() - responded_at);
 }
 
 std::vector<QueueStats> WorkQueues::Stats() const {

@@ -43,7 +43,7 @@ class WorkQueues {
 
   // num.io.threads, for cpu() and for the reads of each log directory. Nothing: by the cores.
   void SetIoThreads(std::optional<std::size_t> threads);
-  // For how long a read from that directory has made no progress.
+  // For how long a read from that directory has made no progress, nor any other slow one.
   TimePoint::duration ReadStall(std::size_t log_dir) const;
   std::vector<QueueStats> Stats() const;
   void Join();
