@@ -107,6 +107,13 @@ class DisksTest(OverloadCase):
             self.read_hung_disk()
             wait_until(lambda: self.states("bad")[0]["LeaderId"] != 1, "a failover", SECONDS)
             self.assertEqual(self.metric("gneiss_hung_log_dirs"), 1)
+            self.nodes.call("CreateTopics", 5, Topics=[{"Name": "new", "NumPartitions": 4, "ReplicationFactor": 3}])
+
+            def placed() -> dict[str, int]:
+                dirs = self.call("DescribeLogDirs", 2, Topics=[{"Topic": "new", "Partitions": range(4)}])["Results"]
+                return {one["LogDir"]: len(topic["Partitions"]) for one in dirs for topic in one["Topics"]}
+
+            wait_until(lambda: placed() == {str(self.dirs["good"]): 4}, "placement", SECONDS, 0.2)
             self.fill("good", 1, LARGE, 1)
         wait_until(lambda: 1 in self.states("bad")[0]["IsrNodes"], "its return", SECONDS)
 

@@ -53,6 +53,8 @@ struct EngineOptions {
   std::chrono::milliseconds disk_check_interval{1000};
   // Called each time that Open waits for room on a full disk. Null: it does not wait.
   std::function<void()> on_wait_for_room = nullptr;
+  // For how long reads from one of data_dirs have hung. May be null. Must not block.
+  std::function<std::chrono::nanoseconds(std::size_t directory)> read_stall = nullptr;
   // How often it is written down where logs end: losses of that age are known by number.
   std::chrono::milliseconds log_end_interval{5000};
   // The costs of one column family grow with the families of its RocksDB.

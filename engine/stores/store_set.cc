@@ -54,8 +54,8 @@ constexpr int kSegmentedMax = 15'000;
 constexpr std::int64_t kOpenSegmentBytes = std::int64_t{20} << 30;
 // Opening waits for the disk more than it computes.
 constexpr std::size_t kOpenersMin = 4;
-// New partitions and stores avoid a directory while a write there has taken so long.
-constexpr std::chrono::seconds kStalledWrite{2};
+// New partitions and stores avoid a directory while a read or write there has hung for so long.
+constexpr std::chrono::seconds kAvoidedStall{2};
 // The directory of a placement that is none of ours.
 constexpr std::size_t kNoDirectory = std::numeric_limits<std::size_t>::max();
 
@@ -587,7 +587,10 @@ void StoreSet::PlaceBeside(const format::PartitionRef& other,
 // None if all are: then there is no better place.
 std::vector<bool> StoreSet::StalledDirectories() const {
   std::vector<bool> stalled;
-  for (const auto stall : writes_.Stalls()) stalled.push_back(stall >= kStalledWrite);
+  for (auto stall : writes_.Stalls()) {
+    if (options_.read_stall) stall = std::max(stall, options_.read_stall(stalled.size()));
+    stalled.push_back(stall >= kAvoidedStall);
+  }
   if (std::ranges::all_of(stalled, std::identity())) stalled.flip();
   return stalled;
 }

@@ -206,6 +206,7 @@ Status BrokerImpl::OpenData() {
   GNEISS_RETURN_IF_ERROR(ApplyJoinMode());
   engine::EngineOptions options = EngineOptionsOf(config_, memory_plan_);
   options.segments.close_time_max = limits::kEngineCloseMax;
+  options.read_stall = std::bind_front(&WorkQueues::ReadStall, &queues_);
   if (waits_for_room_) options.on_wait_for_room = [this] { lacks_room_ = true; };
   if (restore_ && !config_.quorum)
     GNEISS_RETURN_IF_ERROR(remote::RestoreFromBucket(config_, options, *restore_));
