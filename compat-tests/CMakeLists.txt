@@ -99,7 +99,8 @@ compat_suite(overload 40 LONG PART memory ARGUMENTS test_memory)
 compat_suite(tiered 20 LONG PART minio ARGUMENTS test_minio)
 compat_suite(tiered 30 LONG PART streams ARGUMENTS test_streams)
 compat_suite(cluster 60 LONG SANITIZED PART backup ARGUMENTS test_backup test_backup_secured)
-compat_suite(cluster 20 LONG SANITIZED PART compression ARGUMENTS test_compression.CompressionTest)
+compat_suite(cluster 20 LONG SANITIZED PART compression ARGUMENTS test_compression.CompressionTest
+  ENVIRONMENT GNEISS_CORES=2)  # it opens the only store
 compat_suite(cluster 20 LONG SANITIZED PART tiered ARGUMENTS test_tiered.TieredReplicasTest
   test_tiered.TieredDisksTest)
 compat_suite(cluster 700 LONG)
@@ -113,7 +114,8 @@ compat_suite(cluster 120 LONG PART older_kafka ARGUMENTS test_older_kafka)
 compat_suite(cluster 100 LONG SANITIZED PART volumes ARGUMENTS test_volumes)
 compat_suite(cluster 50 LONG SANITIZED PART quorum_changes ARGUMENTS test_quorum_changes)
 compat_suite(cluster 20 LONG PART cluster_tool ARGUMENTS test_cluster_tool test_placement)
-compat_suite(cluster 40 LONG PART verify ARGUMENTS test_verify)
+compat_suite(cluster 40 LONG PART verify ARGUMENTS test_verify
+  ENVIRONMENT GNEISS_CORES=2)  # it opens the only store
 compat_suite(cluster 30 LONG PART replica_tools ARGUMENTS test_replica_tools)
 compat_suite(cluster 60 LONG SANITIZED PART bad_disks ARGUMENTS test_bad_disks)
 compat_suite(cluster 30 LONG SANITIZED PART stalled_leader ARGUMENTS test_stalled_leader)

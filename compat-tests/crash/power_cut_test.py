@@ -26,7 +26,8 @@ class PowerCutTest(OwnBrokerCase):
         self.disk, self.data = Disk(folder), folder / "data"
         command = shlex.split(os.environ["COMPAT_BROKER"])
         self.broker = BrokerProcess(command, self.data, folder / "log")
-        self.broker.environment = self.disk.environment
+        # A journal is for several partitions of one store.
+        self.broker.environment = self.disk.environment | {"GNEISS_CORES": "2"}
         self.addCleanup(self.broker.kill)
         self.broker.start()
         self.bootstrap = self.broker.bootstrap

@@ -59,6 +59,7 @@ struct EngineOptions {
   std::chrono::milliseconds log_end_interval{5000};
   // The costs of one column family grow with the families of its RocksDB.
   std::size_t partitions_per_store = 500;
+  std::size_t stores_min = 1;
   // How often every partition is looked at for what has expired (log.retention.check.interval.ms).
   std::chrono::milliseconds retention_check_interval{300'000};
   CleanerOptions cleaner;

@@ -59,12 +59,6 @@ constexpr std::chrono::seconds kAvoidedStall{2};
 // The directory of a placement that is none of ours.
 constexpr std::size_t kNoDirectory = std::numeric_limits<std::size_t>::max();
 
-// Each has a committer thread. Beyond eight, more stores mostly make smaller group commits.
-std::size_t StoresForCores() {
-  const std::size_t cores = UsableCores();
-  return std::clamp<std::size_t>(cores / 2, 1, std::max<std::size_t>(8, cores / 4));
-}
-
 // All partitions of a store need its MANIFEST, WAL and state column family. If one is damaged, the
 // store is salvaged at once, which reads all of it. LogRecovery then decides for each partition.
 Result<std::shared_ptr<Store>> OpenOrRepair(StoreOptions options) {
@@ -416,7 +410,7 @@ std::vector<std::unique_ptr<StoreSet::StoreSlot>> StoreSet::PlanStores(
   }
   std::vector<std::unique_ptr<StoreSlot>> planned;
   const std::size_t wanted =
-      std::max({StoresForCores(),
+      std::max({options_.stores_min,
                 (partitions + options_.partitions_per_store - 1) / options_.partitions_per_store});
   while (!in_directory.empty()) {
     const auto fewest =

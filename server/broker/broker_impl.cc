@@ -124,6 +124,7 @@ BrokerImpl::BrokerImpl(BrokerOptions options, engine::FoundData found_data)
       join_mode_(options.join_mode),
       restore_(std::move(options.restore)),
       waits_for_room_(options.waits_for_room),
+      stores_min_(options.stores_min),
       complaints_(Clock::System()),
       security_(config_, [this] { return metadata_->image(); }),
       quotas_(QuotaWindowsOf(config_), Clock::System()),
@@ -206,6 +207,7 @@ Status BrokerImpl::OpenData() {
   GNEISS_RETURN_IF_ERROR(ApplyJoinMode());
   engine::EngineOptions options = EngineOptionsOf(config_, memory_plan_);
   options.segments.close_time_max = limits::kEngineCloseMax;
+  if (stores_min_ > 0) options.stores_min = stores_min_;
   options.read_stall = std::bind_front(&WorkQueues::ReadStall, &queues_);
   if (waits_for_room_) options.on_wait_for_room = [this] { lacks_room_ = true; };
   if (restore_ && !config_.quorum)

@@ -75,6 +75,7 @@ struct BrokerOptions {
   std::optional<remote::RestoreOptions> restore{};  // first, from the bucket
   // The start waits on a full disk. Only for who can end the process meanwhile.
   bool waits_for_room = false;
+  std::size_t stores_min = 0;                                 // 0: by the cores
   const ColocatedController* colocated_controller = nullptr;  // outlives the broker
 };
 
@@ -180,6 +181,7 @@ class BrokerImpl final : public Broker {
   const JoinMode join_mode_;
   const std::optional<remote::RestoreOptions> restore_;
   const bool waits_for_room_;
+  const std::size_t stores_min_;
   std::atomic<bool> lacks_room_ = false;  // for the start
   std::atomic<bool> has_lost_metadata_log_ = false;
   PreservedCheckpoint preserved_checkpoint_;

@@ -117,6 +117,9 @@ engine::EngineOptions EngineOptionsOf(const BrokerConfig& config, const MemoryPl
   options.cleaner = CleanerOptionsOf(config);
   options.is_in_cluster = config.quorum.has_value();
   Properties(config.static_values).Read(kSkipLostRecordsKey, options.skips_lost_records);
+  // Each has a committer thread. Beyond eight, more stores mostly make smaller group commits.
+  options.stores_min =
+      std::clamp<std::size_t>(UsableCores() / 2, 1, std::max<std::size_t>(8, UsableCores() / 4));
   options.memtable_bytes_total = memory.memtables;
   options.wal_bytes_total = memory.memtables_max;
   return options;

@@ -19,7 +19,8 @@ constexpr std::int16_t kImplicit = 12;
 
 class TransactionalRecordsTest : public DataTest {
  protected:
-  TransactionalRecordsTest() {
+  // Markers are one write only within a store.
+  TransactionalRecordsTest() : DataTest({.properties = {}, .stores_min = 1}) {
     CreateTopic("t", 3);
     FindTransactions(client_, "tx");
     producer_ = InitTransactions(client_, "tx");

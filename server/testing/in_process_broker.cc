@@ -28,7 +28,8 @@ void InProcessBroker::Start() {
   Result<std::unique_ptr<BrokerImpl>> broker =
       BrokerImpl::Start({.config = std::move(parsed->config),
                          .event_loops = options_.event_loops,
-                         .http_address = options_.http_address});
+                         .http_address = options_.http_address,
+                         .stores_min = options_.stores_min});
   if (!broker) throw std::runtime_error(broker.error().detail);
   broker_ = std::move(*broker);
 }

@@ -25,6 +25,7 @@ struct InProcessOptions {
   std::string http_address{};  // empty: no HTTP over TCP
   std::vector<ScramUser> scram_users{};
   std::string host_gateway{};
+  std::size_t stores_min = 0;  // 0: by the cores
 };
 
 // InProcessBroker is a whole broker on a temporary directory and a port that the system picks.
