@@ -47,7 +47,9 @@ class DisksTest(OverloadCase):
             self.nodes.call("Produce", crowds.PRODUCE_VERSION, **fields)
             crowds.move_topic(self.client, topic, count, str(self.dirs[topic]))
             for _ in range(2):  # for a segment, which the stop turns into an SST
-                self.nodes.call("Produce", crowds.PRODUCE_VERSION, **crowds.produce_fields(topic, LARGE))
+                self.nodes.call(
+                    "Produce", crowds.PRODUCE_VERSION, **crowds.produce_fields(topic, LARGE)
+                )
         self.restart()
 
         def is_settled() -> bool:
@@ -107,11 +109,21 @@ class DisksTest(OverloadCase):
             self.read_hung_disk()
             wait_until(lambda: self.states("bad")[0]["LeaderId"] != 1, "a failover", SECONDS)
             self.assertEqual(self.metric("gneiss_hung_log_dirs"), 1)
-            self.nodes.call("CreateTopics", 5, Topics=[{"Name": "new", "NumPartitions": 4, "ReplicationFactor": 3}])
+            self.nodes.call(
+                "CreateTopics",
+                5,
+                Topics=[{"Name": "new", "NumPartitions": 4, "ReplicationFactor": 3}],
+            )
 
             def placed() -> dict[str, int]:
-                dirs = self.call("DescribeLogDirs", 2, Topics=[{"Topic": "new", "Partitions": range(4)}])["Results"]
-                return {one["LogDir"]: len(topic["Partitions"]) for one in dirs for topic in one["Topics"]}
+                dirs = self.call(
+                    "DescribeLogDirs", 2, Topics=[{"Topic": "new", "Partitions": range(4)}]
+                )["Results"]
+                return {
+                    one["LogDir"]: len(topic["Partitions"])
+                    for one in dirs
+                    for topic in one["Topics"]
+                }
 
             wait_until(lambda: placed() == {str(self.dirs["good"]): 4}, "placement", SECONDS, 0.2)
             self.fill("good", 1, LARGE, 1)
@@ -191,8 +203,12 @@ class OnlyDiskTest(OverloadCase):
             self.call("Produce", crowds.PRODUCE_VERSION, **fields(producer))
         for producer, reads in (1999, 0), (7, 1):
             retried = self.call("Produce", crowds.PRODUCE_VERSION, **fields(producer))
-            self.assertEqual(retried["Responses"][0]["PartitionResponses"][0]["BaseOffset"], producer)
-            self.assertEqual(self.metric("gneiss_queue_started_total", queue="producer_read"), reads)
+            self.assertEqual(
+                retried["Responses"][0]["PartitionResponses"][0]["BaseOffset"], producer
+            )
+            self.assertEqual(
+                self.metric("gneiss_queue_started_total", queue="producer_read"), reads
+            )
 
     def test_the_connection_of_a_client_that_gave_up_is_closed(self) -> None:
         self.fill("t", 1, LARGE, 1)
