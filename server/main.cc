@@ -25,7 +25,6 @@
 #include <utility>
 #include <vector>
 
-#include "engine/stores/descriptors.h"
 #include "protocol/base/backoff.h"
 #include "protocol/base/process_limits.h"
 #include "protocol/base/process_memory.h"
@@ -95,8 +94,8 @@ void RaiseFileLimit() {
 // Once a process has threads, each doubling of the table stops its caller for an RCU grace period.
 // That would be the accepting event loop, for tens of milliseconds, just when a crowd connects.
 void GrowDescriptorTable() {
-  constexpr std::uint64_t kDescriptors = 16'384;
-  const int last = static_cast<int>(std::min(kDescriptors, engine::DescriptorLimit())) - 1;
+  constexpr int kDescriptors = 16'384;
+  const int last = std::min(kDescriptors, ::getdtablesize()) - 1;
   if (const int copy = ::fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, last); copy >= 0) ::close(copy);
 }
 
