@@ -68,7 +68,7 @@ class TransactionMarkersTest : public ::testing::Test {
       .producer_id = ProducerId(7), .producer_epoch = 1, .committed = true};
   const TopicPartition orders0_{"orders", PartitionId(0)};
   const TopicPartition orders1_{"orders", PartitionId(1)};
-  testing::InProcessBroker broker_;
+  testing::InProcessBroker broker_{{.properties = {}, .stores_min = 1}};  // for joint writes
   testing::RawClient client_ = broker_.Connect();
 };
 
