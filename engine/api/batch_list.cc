@@ -77,7 +77,7 @@ std::size_t BatchList::CountWithin(std::size_t bytes, std::size_t memory) const 
     memory_used += OverheadOfRun(run.storage);
     for (const Fragment::Slice batch : BatchesOf(run)) {
       bytes_used += batch.size();
-      memory_used += sizeof batch + (run.storage == Storage::kMapped ? 0 : batch.size());
+      memory_used += sizeof(Fragment::Slice) + (run.storage == Storage::kMapped ? 0 : batch.size());
       if (bytes_used > bytes || memory_used > memory) return count;
       ++count;
     }
