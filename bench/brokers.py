@@ -323,6 +323,7 @@ def run_in_turn(flags: argparse.Namespace, one_run: OneRun, what: str) -> dict[s
             others = machine.Others()
             with data_directory(flags) as directory:
                 runs[name].append(one_run(flags, commands[name], directory))
+            print(json.dumps(runs[name][-1]), file=sys.stderr, flush=True)
             if what_else := machine.disturbance(others.used()):
                 disturbed.append(f"{name}'s round {number + 1} ({what_else})")
     print(f"{machine.describe()}; {flags.rounds} rounds, {what}\n")

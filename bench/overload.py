@@ -60,9 +60,10 @@ class SecondDisk:
 
     def evict(self) -> None:
         run("sync", "--file-system", self.path)
-        for path in self.path.rglob("*.*"):
-            with contextlib.suppress(OSError), path.open("rb") as file:
-                os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+        for folder, _, names in os.walk(self.path):  # Kafka deletes directories meanwhile
+            for name in names:
+                with contextlib.suppress(OSError), open(f"{folder}/{name}", "rb") as file:
+                    os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
     def limit_reads(self, rate: int) -> None:
         """0: no limit."""
