@@ -1,12 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A rolling upgrade of three combined nodes from COMPAT_OTHER_BROKER, and back, under load."""
+"""Upgrades of three nodes from COMPAT_OTHER_BROKER, and back."""
 
+import contextlib
 import os
 import unittest
 
+from cluster_tool_case import NOT_OK, ClusterToolCase
 from harness.cluster_case import ClusterCase
 from harness.excuses import Excuses
+from harness.wire import WireClient
 from harness.workload import Groups, Records, Transactions, differences
+
+MARK_WRONG = 4  # in protocol/replica_checks.h
 
 
 @unittest.skipUnless(os.environ.get("COMPAT_OTHER_BROKER"), "COMPAT_OTHER_BROKER is not set")
@@ -43,3 +48,22 @@ class RollingUpgradeTest(ClusterCase):
         wrong += records.check() + transactions.check() + groups.check() + excuses.check()
         topics = [records.topic, transactions.topic]
         self.assert_nothing_wrong(wrong + differences(self.cluster, topics))
+
+
+@unittest.skipUnless(os.environ.get("COMPAT_OTHER_BROKER"), "COMPAT_OTHER_BROKER is not set")
+class StoredMarksTest(ClusterToolCase):
+    def test_the_other_build_serves_a_marked_replica_and_keeps_the_mark(self) -> None:
+        self.create("t", "1:2:3")
+        node = self.cluster.brokers[1]
+        with contextlib.closing(WireClient(node.place.address, "test")) as tool:
+            tool.call("ApiVersions", 3, ClientSoftwareName="gneiss", ClientSoftwareVersion="1")
+            response = tool.call("CheckReplica", 0, Topic="t", Check=MARK_WRONG)
+        self.assertEqual(response["ErrorCode"], 0)
+        for kind in ("other", "gneiss"):
+            node.stop()
+            node.set_program(kind)
+            self.cluster.start_and_wait(node)
+            self.cluster.wait_until_complete()
+            self.cluster.move_leader("t", [1, 2, 3])
+            self.assert_intact("t")
+        self.assertIn("Wrong replicas on broker 1", self.tool("cluster status", NOT_OK))
