@@ -13,12 +13,12 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include "server/base/limits.h"
-#include "server/handlers/common/memory_turn.h"
 #include "server/handlers/common/share_request.h"
 #include "server/net/counters/loop_metrics.h"
 #include "server/net/dispatch/broker.h"
 #include "server/net/dispatch/charge.h"
 #include "server/net/dispatch/claim.h"
+#include "server/net/dispatch/memory_turn.h"
 #include "server/net/dispatch/request_wakeup.h"
 #include "server/replica/fetch/fetch_memory_budget.h"
 #include "server/share/share_fetch_pass.h"

@@ -17,6 +17,7 @@
 #include "server/net/counters/loop_metrics.h"
 #include "server/net/detached_request.h"
 #include "server/net/dispatch/claim.h"
+#include "server/net/dispatch/memory_turn.h"
 #include "server/net/dispatch/request_wakeup.h"
 
 namespace gneiss::server {
@@ -114,15 +115,27 @@ struct HandlerEnd {
 };
 using HandlerDone = std::move_only_function<void(HandlerEnd)>;
 
+// Waits in one queue with the consumers, who would otherwise take all memory that becomes free.
+asio::awaitable<std::shared_ptr<const void>> ReserveResponse(RequestContext& request) {
+  constexpr std::size_t kAssumedBytes = std::size_t{1} << 20;
+  MemoryTurn turn(request);
+  while (!request.closed()) {
+    if (auto charge = request.connection().response_account->TryChargeBatch(kAssumedBytes))
+      co_return charge;
+    co_await turn.Wait(Clock::System().Now());
+  }
+  throw WorkDropped();
+}
+
 asio::awaitable<void> RunHandler(std::shared_ptr<DetachedRequest> request, wire::Reader in,
                                  wire::Writer& out, const ResponseMemory* memory,
                                  HandlerDone done) {
   HandlerEnd end;
   try {
-    while (memory != nullptr && memory->EndangersProcess()) {
-      const auto never = std::make_shared<RequestWakeup>();
-      co_await never->Wait(*request, Clock::System().Now() + FairQueue::kSweepInterval);
-      if (request->closed()) throw WorkDropped();
+    if (memory != nullptr && memory->EndangersProcess()) {
+      // Released when the handler ends or first waits, which may be for a hung disk.
+      std::shared_ptr<const void> reserved = co_await ReserveResponse(*request);
+      asio::post(request->executor(), [reserved = std::move(reserved)] {});
     }
     end.outcome.status = co_await request->api().serve(*request, std::move(in), out);
   } catch (...) {
@@ -179,8 +192,9 @@ WorkLoops::Group& WorkLoops::GroupFor(const RequestContext& request) {
 asio::awaitable<WorkLoops::Outcome> WorkLoops::Serve(RequestContext& request, const ServedApi& api,
                                                      wire::Reader in, wire::Writer& out) {
   // A fetch makes its response smaller instead.
-  const bool may_wait =
-      OnlyReads(api) && api.key != ApiKey::kFetch && !request.connection().is_replica;
+  const bool may_wait = OnlyReads(api) && api.key != ApiKey::kFetch &&
+                        !request.connection().is_replica &&
+                        request.connection().response_account != nullptr;
   const ResponseMemory* const memory = may_wait ? memory_ : nullptr;
   CloseRelay closing;
   auto start = [&](auto done) {

@@ -8,6 +8,7 @@
 
 #include <gtest/gtest.h>
 
+#include "engine/testing/comes_true.h"
 #include "protocol/messages/create_delegation_token.h"
 #include "server/base/limits.h"
 #include "server/testing/captured_log.h"
@@ -78,6 +79,24 @@ TEST_F(WorkLoopsTest, TheLargestRequestsHoldUpOnlyEachOther) {
   server_.Release(1);
   EXPECT_EQ(NextToken(client_), 1);
   EXPECT_EQ(NextToken(next), 2);
+}
+
+TEST_F(WorkLoopsTest, ALargeResponseWaitsForMemoryInOneQueueWithConsumers) {
+  constexpr std::size_t kBatch = std::size_t{8} << 20;
+  ProcessMemory process({.limit = kBatch, .measure = [] { return kBatch; }});
+  const auto memory = std::make_shared<ResponseMemory>(kBatch, process);
+  auto unsent = std::make_shared<ResponseAccount>(memory)->Charge(kBatch);
+  ScriptedServer server({.work_loops = true, .response_memory = memory});
+  RawClient client = server.Connect();
+  client.SendRaw(Request(Scripted::kEcho, 1, kLarge));
+  ASSERT_TRUE(engine::testing::ComesTrue([&] { return memory->has_waiters(); }));
+
+  const auto consumer = std::make_shared<ResponseAccount>(memory);
+  ASSERT_EQ(consumer->TryChargeBatch(kBatch), nullptr);
+  const ResponseMemory::Turn takes_all(*consumer, [] {});
+  EXPECT_EQ(server.Started(), Tokens{});
+  unsent.reset();
+  EXPECT_EQ(NextToken(client), 1);
 }
 
 // A request may take long for reasons that nobody can count beforehand.

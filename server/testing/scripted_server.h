@@ -49,6 +49,7 @@ struct ScriptedOptions {
   std::optional<Endpoint> advertised = std::nullopt;
   bool work_loops = false;
   Clock* clock = &Clock::System();
+  std::shared_ptr<ResponseMemory> response_memory{};
 };
 
 // ScriptedServer is the network half of a broker: listeners and one loop, with handlers that a

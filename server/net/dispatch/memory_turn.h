@@ -14,8 +14,8 @@
 
 namespace gneiss::server {
 
-// MemoryTurn lets a fetch wait for the response memory of a batch that did not fit. If the wait
-// ends first, the fetch returns no records, and the connection's next one has the same place.
+// MemoryTurn lets a request wait for response memory that it has been refused. If the wait
+// ends first, a fetch returns no records, and the connection's next one has the same place.
 class MemoryTurn {
  public:
   explicit MemoryTurn(RequestContext& ctx)
