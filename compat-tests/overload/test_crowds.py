@@ -45,6 +45,21 @@ class CrowdsTest(OverloadCase):
         for queue in "cpu", "read":
             self.assertEqual(self.metric("gneiss_queue_threads_max", queue=queue), 12)
 
+    def test_the_threads_of_many_cores_can_be_doubled(self) -> None:
+        self.start(before=["env", "GNEISS_CORES=16"])
+        for value in "32", None:
+            entry = {"Name": "num.io.threads", "Value": value, "ConfigOperation": int(not value)}
+            change = {"ResourceType": BROKER_RESOURCE, "Configs": [entry]}
+            self.call("IncrementalAlterConfigs", 1, Resources=[change])
+            self.assertEqual(self.metric("gneiss_queue_threads_max", queue="cpu"), int(value or 16))
+
+    def test_a_small_broker_starts_with_the_thread_counts_of_a_large_kafka(self) -> None:
+        settings = ["num.network.threads=48", "num.io.threads=48"]
+        self.start(*settings, before=["prlimit", f"--rss={512 * crowds.MEGABYTE}"])
+        tasks = pathlib.Path(f"/proc/{self.broker.pid}/task")
+        self.assertNotIn("loop-8\n", [name.read_text() for name in tasks.glob("*/comm")])
+        self.assertEqual(self.metric("gneiss_queue_threads_max", queue="cpu"), 8)
+
 
 class SessionsTest(OverloadCase):
     def setUp(self) -> None:

@@ -72,11 +72,15 @@ std::size_t ParseCores(std::string_view text) {
   return parsed.ptr == text.data() + text.size() && cores <= kCoresMax ? cores : 0;
 }
 
-std::size_t UsableCores() {
-  // Threads and stores have buffers and stacks, which a small container must have room for.
+std::size_t AffordableThreads() {
   constexpr std::size_t kMemoryPerCore = std::size_t{64} << 20, kAlwaysAffordable = 4;
-  static const std::size_t cores =
-      std::min(CoresOfProcess(), std::max(kAlwaysAffordable, AvailableMemory() / kMemoryPerCore));
+  static const std::size_t threads =
+      std::max(kAlwaysAffordable, AvailableMemory() / kMemoryPerCore);
+  return threads;
+}
+
+std::size_t UsableCores() {
+  static const std::size_t cores = std::min(CoresOfProcess(), AffordableThreads());
   return cores;
 }
 

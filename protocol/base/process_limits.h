@@ -16,6 +16,9 @@ std::vector<std::filesystem::path> CgroupsOf(std::string_view controller,
 // The CPU quota of the container or service in cores, rounded up. SIZE_MAX: there is none.
 std::size_t CpuQuota(const std::filesystem::path& root = "/");
 
+// How many threads of one kind the memory limit has room for, with their stacks and buffers.
+std::size_t AffordableThreads();
+
 // The count by which threads and stores are sized: the least of the machine's cores, the affinity
 // mask and the CPU quota, and fewer if memory is small. GNEISS_CORES replaces the first three.
 std::size_t UsableCores();

@@ -73,7 +73,8 @@ std::size_t EventLoops(const BrokerConfig& config, int wanted) {
   Properties(config.static_values).Read("num.network.threads", loops);
   // Each takes five file descriptors.
   const auto affordable = static_cast<std::size_t>(engine::DescriptorLimit()) / 128;
-  return std::min({loops, std::max<std::size_t>(affordable, 4), limits::kEventLoopsMax});
+  return std::min(
+      {loops, std::max<std::size_t>(affordable, 4), AffordableThreads(), limits::kEventLoopsMax});
 }
 
 ConnectionQuotas QuotasOf(const BrokerConfig& config) {

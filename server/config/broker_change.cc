@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/base/process_limits.h"
 #include "server/base/text.h"
 #include "server/config/broker_config_parser.h"
 #include "server/config/broker_rules.h"
@@ -17,6 +18,7 @@
 #include "server/config/group_config.h"
 #include "server/config/listener_settings.h"
 #include "server/config/log_dirs.h"
+#include "server/config/replication_limits.h"
 #include "server/config/security_keys.h"
 
 namespace gneiss::server {
@@ -84,12 +86,16 @@ class Settings {
     if (resource.name.empty()) std::swap(layers_[0], layers_[1]);
   }
 
-  std::string Text(std::string_view name) const {
+  const std::string* Given(std::string_view name) const {
     const std::string key(name);
     for (const ConfigMap* layer : layers_) {
       if (layer == nullptr) continue;
-      if (const auto it = layer->find(key); it != layer->end()) return it->second;
+      if (const auto it = layer->find(key); it != layer->end()) return &it->second;
     }
+    return nullptr;
+  }
+  std::string Text(std::string_view name) const {
+    if (const std::string* const given = Given(name)) return *given;
     return std::string(FindBrokerKey(name)->default_value.value_or(""));
   }
   std::int64_t Integer(std::string_view name) const { return ConfigInteger(Text(name)); }
@@ -118,11 +124,20 @@ ConfigResult<void> CheckScope(std::string_view name, const std::string& resource
   return {};
 }
 
+// Kafka's default is described, but a larger machine runs more threads than that.
+std::int64_t ThreadsAtMost(const Settings& settings, std::string_view name) {
+  const std::int64_t count = settings.Integer(name);
+  if (settings.Given(name) != nullptr) return count;
+  if (name == "num.replica.fetchers") return DefaultReplicaFetchers();
+  if (name == "num.io.threads") return std::max(count, static_cast<std::int64_t>(UsableCores()));
+  return count;
+}
+
 ConfigResult<void> CheckThreadCounts(const Settings& before, const Settings& after) {
   for (const std::string_view name : kThreadCounts) {
-    const std::int64_t present = before.Integer(name);
+    const std::int64_t present = ThreadsAtMost(before, name);
     const std::int64_t wanted = after.Integer(name);
-    if (wanted >= present / 2 && wanted <= present * 2) continue;
+    if (ThreadsAtMost(after, name) >= before.Integer(name) / 2 && wanted <= present * 2) continue;
     return Forbid(std::string(name) + " may change from " + std::to_string(present) +
                   " to between half and double of it, not to " + std::to_string(wanted));
   }

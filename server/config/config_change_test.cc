@@ -5,6 +5,8 @@
 
 #include <vector>
 
+#include "protocol/base/process_limits.h"
+
 namespace gneiss::server {
 namespace {
 
@@ -107,7 +109,8 @@ TEST_F(ConfigChangeTest, BrokerRefusalsCarryKafkasCodes) {
   EXPECT_EQ(Code({Change(kSet, "message.max.bytes", "x")}, kBroker), ErrorCode::kInvalidRequest);
   EXPECT_EQ(Code({Change(kSet, "a.plugins.own", "x")}, kBroker), ErrorCode::kNone);
   EXPECT_EQ(Code({Change(kSet, "num.io.threads", "16")}, kBroker), ErrorCode::kNone);
-  EXPECT_EQ(Code({Change(kSet, "num.io.threads", "17")}, kBroker), ErrorCode::kInvalidRequest);
+  const std::string too_many = std::to_string((2 * std::max<std::size_t>(8, UsableCores())) + 1);
+  EXPECT_EQ(Code({Change(kSet, "num.io.threads", too_many)}, kBroker), ErrorCode::kInvalidRequest);
   EXPECT_EQ(Code({Change(kSet, "controller.performance.sample.period.ms", "9")}, kBroker),
             ErrorCode::kInvalidRequest);
   EXPECT_EQ(Code({Change(kAppend, "unknown.list", "x")}, kBroker), ErrorCode::kInvalidConfig);
@@ -195,7 +198,7 @@ TEST_F(ConfigChangeTest, ThreadCountsGoFromHalfToDoubleOfWhatIsInForce) {
   EXPECT_EQ(Code({Change(kDelete, "num.io.threads", std::nullopt)}, kBroker), ErrorCode::kNone);
   beside_ = {};
   EXPECT_EQ(Code({Change(kDelete, "num.io.threads", std::nullopt)}, kBroker),
-            ErrorCode::kInvalidRequest);  // to 8
+            UsableCores() < 16 ? ErrorCode::kInvalidRequest : ErrorCode::kNone);  // to the default
   name_ = "";
   current_ = {};
   beside_ = {{"num.io.threads", "32"}};

@@ -19,6 +19,8 @@ double RateOf(const std::optional<std::string>& setting) {
 
 }  // namespace
 
+int DefaultReplicaFetchers() { return std::clamp(static_cast<int>(UsableCores()) / 8, 1, 8); }
+
 ReplicationLimits ReplicationLimitsOf(const BrokerConfig& config, const MetadataImage& image) {
   const auto rate = [&](const char* name) {
     return RateOf(BrokerSettingIfGiven(config, image, name));
@@ -26,8 +28,8 @@ ReplicationLimits ReplicationLimitsOf(const BrokerConfig& config, const Metadata
   const auto fetchers = BrokerSettingIfGiven(config, image, "num.replica.fetchers");
   return {.leader_rate = rate("leader.replication.throttled.rate"),
           .follower_rate = rate("follower.replication.throttled.rate"),
-          .links_per_leader = fetchers ? static_cast<int>(ConfigInteger(*fetchers))
-                                       : std::clamp(static_cast<int>(UsableCores()) / 8, 1, 8)};
+          .links_per_leader =
+              fetchers ? static_cast<int>(ConfigInteger(*fetchers)) : DefaultReplicaFetchers()};
 }
 
 }  // namespace gneiss::server

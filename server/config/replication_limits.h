@@ -14,5 +14,6 @@ struct ReplicationLimits {
   int links_per_leader = 1;  // num.replica.fetchers
 };
 ReplicationLimits ReplicationLimitsOf(const BrokerConfig& config, const MetadataImage& image);
+int DefaultReplicaFetchers();  // by the cores
 
 }  // namespace gneiss::server

@@ -42,7 +42,8 @@ WorkQueue& WorkQueues::Add(FairQueue::Options options, std::size_t threads) {
 }
 
 void WorkQueues::SetIoThreads(std::optional<std::size_t> threads) {
-  if (threads) threads = std::clamp<std::size_t>(*threads, 1, limits::kIoThreadsMax);
+  const std::size_t most = std::min(limits::kIoThreadsMax, AffordableThreads());
+  if (threads) threads = std::clamp<std::size_t>(*threads, 1, most);
   cpu_.SetThreads(threads.value_or(ThreadsForCores(2, 1)));
   for (const LogDir& dir : log_dirs_) dir.reads.SetThreads(threads.value_or(ThreadsForCores(4, 2)));
 }
