@@ -82,6 +82,7 @@ Status UpstreamBrokers::Update(const HostPort& source, const protocol::MetadataR
     LOG_IF(WARNING, !cluster_id_.empty())
         << "upstream: the cluster id has changed from " << cluster_id_ << " to " << id;
     cluster_id_ = id;
+    ++cluster_id_changes_;
   }
   controller_ = BrokerId(response.controller_id);
   if (brokers != brokers_) SetBrokers(std::move(brokers));

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <atomic>
 #include <chrono>
+#include <cstdint>
 #include <map>
 #include <string>
 #include <string_view>
@@ -47,6 +49,7 @@ class UpstreamBrokers {
   // False too if only a bootstrap server can be reached, and none of the brokers that it names.
   bool is_connected() const EXCLUDES(mutex_);
   std::string cluster_id() const EXCLUDES(mutex_);
+  std::uint64_t cluster_id_changes() const { return cluster_id_changes_; }
   BrokerId controller() const EXCLUDES(mutex_);
   std::vector<BrokerId> ids() const EXCLUDES(mutex_);
 
@@ -75,6 +78,7 @@ class UpstreamBrokers {
   const std::string local_cluster_id_;
   mutable Mutex mutex_;
   std::string cluster_id_ GUARDED_BY(mutex_);
+  std::atomic<std::uint64_t> cluster_id_changes_ = 0;
   BrokerId controller_ GUARDED_BY(mutex_){-1};
   std::map<BrokerId, HostPort> brokers_ GUARDED_BY(mutex_);
   std::map<HostPort, Health, AddressOrder> health_ GUARDED_BY(mutex_);

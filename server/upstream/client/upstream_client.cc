@@ -105,6 +105,10 @@ client::TopicPtr UpstreamClient::FindTopic(const std::string& name) {
   return nullptr;
 }
 
+std::uint64_t UpstreamClient::topics_version() const {
+  return cache_version_ + brokers_.cluster_id_changes();
+}
+
 void UpstreamClient::RequestRefresh(const std::string& name) {
   const MutexLock lock(mutex_);
   if (cache_.Track(name)) refresh_backoff_.Reset();
@@ -120,6 +124,7 @@ void UpstreamClient::RequestBrokerRefresh() {
 }
 
 void UpstreamClient::Cache(const client::TopicPtr& topic) {
+  ++cache_version_;
   if (!cache_.Update(topic)) return;
   refresh_backoff_.Reset();
   refresh_backoff_.Next();  // still limits the rate of refreshes

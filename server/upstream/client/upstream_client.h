@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -55,6 +56,8 @@ class UpstreamClient {
 
   // Cached metadata. Null if there is none yet; a refresh is then requested.
   client::TopicPtr FindTopic(const std::string& name);
+  // Positive, and rises whenever FindTopic may return something new. It takes no lock.
+  std::uint64_t topics_version() const;
   // Has the metadata thread fetch the topic, after a leader error or a failed connection. Requests
   // are merged, rate-limited, and retried until upstream responds.
   void RequestRefresh(const std::string& name);
@@ -104,6 +107,7 @@ class UpstreamClient {
   client::MetadataCache cache_ GUARDED_BY(mutex_);
   std::set<std::string> stale_topics_ GUARDED_BY(mutex_);
   bool needs_refresh_ GUARDED_BY(mutex_) = true;
+  std::atomic<std::uint64_t> cache_version_ = 1;
   Backoff refresh_backoff_ GUARDED_BY(mutex_){kUpstreamBackoffMin, kRefreshBackoffMax};
   std::set<UpstreamConnection*> connections_ GUARDED_BY(mutex_);  // all, to interrupt them
   std::multimap<BrokerId, std::unique_ptr<UpstreamConnection>> pool_ GUARDED_BY(mutex_);

@@ -57,6 +57,7 @@ std::int32_t CacheSpace::step_bytes() const {
 }
 
 bool CacheSpace::IsDiskLow(const Partition& cache) const {
+  if (!has_shortfall_) return false;  // without the mutex: fetches ask for each partition
   const auto dir = static_cast<std::size_t>(cache.log->log_dir_index());
   const MutexLock lock(mutex_);
   return dir < shortfalls_.size() && shortfalls_[dir] > 0;
@@ -104,6 +105,7 @@ void CacheSpace::EvictExcess() {
   {
     const MutexLock lock(mutex_);
     shortfalls_ = shortfalls;
+    has_shortfall_ = std::ranges::any_of(shortfalls, [](std::int64_t bytes) { return bytes > 0; });
   }
   const std::vector<Usage> usages = Measure(Clock::System().Now() - CacheDemand::kIdleAfter);
   if (!client_.is_connected()) return;  // what is cached stays readable during an outage

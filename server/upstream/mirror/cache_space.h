@@ -52,6 +52,7 @@ class CacheSpace {
   bool is_started_ GUARDED_BY(mutex_) = false;
   std::vector<MirrorAssignment> caches_ GUARDED_BY(mutex_);
   std::vector<std::int64_t> shortfalls_ GUARDED_BY(mutex_);  // of free bytes, by data directory
+  std::atomic<bool> has_shortfall_ = false;
   Worker worker_{"upstream-evict"};
 };
 

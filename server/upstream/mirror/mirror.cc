@@ -12,7 +12,7 @@ namespace gneiss::server {
 namespace {
 
 // Whether upstream is known to be another cluster, or to have another topic of that name.
-bool HasOtherSource(UpstreamClient& client, const Partition& cache) {
+bool IsSourceReplaced(UpstreamClient& client, const Partition& cache) {
   const client::TopicPtr topic = client.FindTopic(cache.tp.topic);
   const UpstreamSource& source = *cache.config->link.source;
   return topic != nullptr && MatchSource(source, *topic) == SourceMatch::kGone &&
@@ -50,35 +50,75 @@ void Mirror::SetLedPartitions(const std::vector<PartitionPtr>& led) {
     if (entry.assignment.mirrored != nullptr) continue;
     entry.assignment.mirrored = std::make_shared<MirroredPartition>(
         client_, space_, *partition, replace_cache_, [this] { checkpoints_.Wake(); });
-    entry.is_started =
+    entry.shared = std::make_shared<Shared>();
+    entry.shared->mirrored = entry.assignment.mirrored;
+    entry.shared->source = partition->config->link.source;
+    entry.shared->is_started =
         partition->config->link.IsMirror() || partition->log->offsets().log_end > Offset(0);
+    Shard& shard = ShardOf(*partition);
+    const MutexLock shard_lock(shard.mutex);
+    shard.partitions[key] = entry.shared;
   }
   for (const auto& [key, entry] : earlier) {
+    Unlist(entry);
     entry.assignment.mirrored->Reassign();
     entry.assignment.mirrored->report().Close();
   }
   Route();
 }
 
+Mirror::Shard& Mirror::ShardOf(const Partition& partition) const {
+  const auto index = static_cast<std::size_t>(partition.tp.partition.value());
+  return shards_[(std::hash<std::string>()(partition.tp.topic) + index) % shards_.size()];
+}
+
+std::shared_ptr<Mirror::Shared> Mirror::Find(const Partition& partition) const {
+  Shard& shard = ShardOf(partition);
+  const MutexLock lock(shard.mutex);
+  const auto found = shard.partitions.find({partition.topic_id, partition.tp.partition});
+  return found != shard.partitions.end() ? found->second : nullptr;
+}
+
+void Mirror::Unlist(const Entry& entry) {
+  Shard& shard = ShardOf(*entry.partition);
+  const MutexLock lock(shard.mutex);
+  shard.partitions.erase({entry.partition->topic_id, entry.partition->tp.partition});
+}
+
+bool Mirror::HasOtherSource(const Partition& cache, Shared& shared) const {
+  if (cache.config->link.source != shared.source) return IsSourceReplaced(client_, cache);
+  const std::uint64_t version = client_.topics_version();
+  if (const std::uint64_t last = shared.source_check; last / 2 == version) return last % 2 == 1;
+  const bool is_replaced = IsSourceReplaced(client_, cache);
+  shared.source_check = (2 * version) + (is_replaced ? 1 : 0);
+  return is_replaced;
+}
+
+void Mirror::NoteFirstRead(const Partition& cache, bool is_below_start) {
+  const MutexLock lock(mutex_);
+  const auto found = entries_.find({cache.topic_id, cache.tp.partition});
+  if (found == entries_.end()) return;
+  Entry& entry = found->second;
+  const bool may_rewind = is_below_start && !entry.shared->was_read_below_start.exchange(true);
+  if (entry.shared->is_started.exchange(true) && !may_rewind) return;
+  entry.assignment.leader = {};            // a new assignment ends the fetcher's long poll
+  client_.RequestRefresh(cache.tp.topic);  // routes off the event loop, and once for many
+}
+
 bool Mirror::NoteRead(const Partition& cache, Offset from, std::int8_t isolation_level) {
   const engine::LogOffsets log = cache.log->offsets();
   const Offset end = isolation_level == kReadCommitted ? log.last_stable : log.high_watermark;
-  const MutexLock lock(mutex_);
-  const auto found = entries_.find({cache.topic_id, cache.tp.partition});
-  if (found == entries_.end()) return from >= log.log_start;
-  Entry& entry = found->second;
-  MirroredPartition& mirrored = *entry.assignment.mirrored;
+  const std::shared_ptr<Shared> shared = Find(cache);
+  if (shared == nullptr) return from >= log.log_start;
+  MirroredPartition& mirrored = *shared->mirrored;
   const TimePoint now = Clock::System().Now();
   // With whole partitions a reader waits for the copy, so that all before its offset is cached.
   const bool is_hit = mirrored.demand().OnRead(from, end, log, now) ||
                       (client_.config().caches_whole_partitions && from > log.log_end &&
                        mirrored.report().status().is_behind);
-  const bool may_rewind = from < log.log_start && !std::exchange(entry.was_read_below_start, true);
-  if (!std::exchange(entry.is_started, true) || may_rewind) {
-    entry.assignment.leader = {};            // a new assignment ends the fetcher's long poll
-    client_.RequestRefresh(cache.tp.topic);  // routes off the event loop, and once for many
-  }
-  if (mirrored.has_diverged() || HasOtherSource(client_, cache) ||
+  if (!shared->is_started || (from < log.log_start && !shared->was_read_below_start))
+    NoteFirstRead(cache, from < log.log_start);
+  if (mirrored.has_diverged() || HasOtherSource(cache, *shared) ||
       (mirrored.IsStale(now) && client_.is_connected()))
     return false;
   if (!is_hit || from < end) return is_hit;
@@ -86,15 +126,14 @@ bool Mirror::NoteRead(const Partition& cache, Offset from, std::int8_t isolation
 }
 
 CopyStatus Mirror::StatusOf(const Partition& partition) const {
-  const MutexLock lock(mutex_);
-  const auto found = entries_.find({partition.topic_id, partition.tp.partition});
-  if (found == entries_.end()) return {};
-  CopyStatus status = found->second.assignment.mirrored->report().status();
+  const std::shared_ptr<Shared> shared = Find(partition);
+  if (shared == nullptr) return {};
+  CopyStatus status = shared->mirrored->report().status();
   if (partition.config->link.mode != UpstreamMode::kCache || status.is_verified) return status;
-  if (HasOtherSource(client_, partition))
+  if (HasOtherSource(partition, *shared))
     return {.is_stopped = status.is_stopped, .is_denied = status.is_denied};
   // Its checkpoint may say that upstream was empty, but nothing has followed upstream since.
-  if (!found->second.is_started && client_.is_connected()) status.is_behind = true;
+  if (!shared->is_started && client_.is_connected()) status.is_behind = true;
   return status;
 }
 
@@ -103,6 +142,7 @@ void Mirror::Stop() {
   {
     const MutexLock lock(mutex_);
     is_stopped_ = true;
+    for (const auto& [key, entry] : entries_) Unlist(entry);
     entries_.clear();
     Distribute({});
     ending.swap(ending_);
@@ -118,8 +158,9 @@ void Mirror::Route() {
   std::map<BrokerId, std::vector<MirrorAssignment>> by_leader;
   for (auto& [key, entry] : entries_) {
     all.push_back({.mirrored = entry.assignment.mirrored, .partition = entry.partition});
-    entry.is_started = entry.is_started || !entry.assignment.mirrored->report().status().is_behind;
-    if (!entry.is_started) continue;
+    Shared& shared = *entry.shared;
+    if (!shared.is_started && shared.mirrored->report().status().is_behind) continue;
+    shared.is_started = true;
     Reassign(entry, brokers);
     const MirrorAssignment& as = started.emplace_back(entry.assignment);
     if (as.leader.id >= BrokerId(0)) by_leader[as.leader.id].push_back(as);
