@@ -185,6 +185,17 @@ class DisksTest(OverloadCase):
             self.assertIn(1, self.states("good")[0]["IsrNodes"])
         self.fill("bad", partitions, records.batch([b"replicated"]), 1)
 
+    def test_a_follower_reads_cold_producers_on_a_thread_of_their_directory(self) -> None:
+        self.deploy([2, 1, 3])
+        self.client = self.connect(self.nodes.nodes[1].place.port)
+        for sequence, producers in (0, range(2000)), (1, range(0, 2000, 100)):
+            self.assertEqual(self.metric("gneiss_queue_started_total", queue="producer_read"), 0)
+            for producer in producers:
+                batch = records.batch([b"x"], producer_id=producer, epoch=0, sequence=sequence)
+                self.fill("bad", 1, batch, 1)
+        self.assertGreater(self.metric("gneiss_queue_started_total", queue="producer_read"), 0)
+        self.assertIn(1, self.states("bad")[0]["IsrNodes"])
+
 
 class OnlyDiskTest(OverloadCase):
     def setUp(self) -> None:

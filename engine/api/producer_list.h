@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <span>
 #include <vector>
 
 #include "engine/api/partition_log.h"
@@ -25,7 +26,8 @@ std::vector<ActiveProducer> CachedProducers(const PartitionLog& log);
 
 // Whether an append of this producer would read the state of cold producers, under the log's mutex.
 bool AppendReadsProducers(const PartitionLog& log, ProducerId id);
-// Brings that state into the page cache. Blocks. REQUIRES: AppendReadsProducers was true.
-void PrefetchProducers(const PartitionLog& log, ProducerId id);
+// Brings that state into the page cache, for one batch of each of `ids`. Blocks.
+// REQUIRES: AppendReadsProducers was true.
+void PrefetchProducers(const PartitionLog& log, std::span<const ProducerId> ids);
 
 }  // namespace gneiss::engine

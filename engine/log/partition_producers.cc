@@ -37,17 +37,20 @@ bool RocksPartitionLog::AppendReadsProducers(ProducerId id) const {
 }
 
 // The append meets a read error again, and reports it.
-void RocksPartitionLog::PrefetchProducers(ProducerId id) const {
-  static_cast<void>(ReadProducers([id](const StoredProducers& stored) { return stored.Find(id); }));
+void RocksPartitionLog::PrefetchProducers(std::span<const ProducerId> ids) const {
   std::optional<ProducerId> swept;
   {
     const MutexLock lock(mutex_);
     swept = state_.producers().sweep_from();
   }
-  if (!swept) return;
-  static_cast<void>(ReadProducers([first = *swept](const StoredProducers& stored) {
-    return stored.Read(first, ProducerCache::kSweptPerBatch);
-  }));
+  for (const ProducerId id : ids) {
+    if (!ReadProducers([id](const StoredProducers& stored) { return stored.Find(id); })) return;
+    if (!swept) continue;
+    const auto page = ReadProducers([first = *swept](const StoredProducers& stored) {
+      return stored.Read(first, ProducerCache::kSweptPerBatch);
+    });
+    swept = page ? page->next : std::nullopt;
+  }
 }
 
 bool AppendReadsProducers(const PartitionLog& log, ProducerId id) {
@@ -60,8 +63,8 @@ bool HasColdProducers(const PartitionLog& log) {
   return rocks != nullptr && rocks->has_cold_producers();
 }
 
-void PrefetchProducers(const PartitionLog& log, ProducerId id) {
-  dynamic_cast<const RocksPartitionLog&>(log).PrefetchProducers(id);
+void PrefetchProducers(const PartitionLog& log, std::span<const ProducerId> ids) {
+  dynamic_cast<const RocksPartitionLog&>(log).PrefetchProducers(ids);
 }
 
 Result<std::optional<ProducerId>> RocksPartitionLog::VisitProducers(

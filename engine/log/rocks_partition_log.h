@@ -128,7 +128,7 @@ class RocksPartitionLog final : public ReplicaLog, public Recoverable {
     return state_.producers().has_cold();
   }
   bool AppendReadsProducers(ProducerId id) const EXCLUDES(mutex_);
-  void PrefetchProducers(ProducerId id) const EXCLUDES(mutex_);
+  void PrefetchProducers(std::span<const ProducerId> ids) const EXCLUDES(mutex_);
   TimestampMs ProducerDeadline() const EXCLUDES(mutex_);
   // Of the producers that have not expired.
   ProducerState::LastRecords LastRecordsOfProducers() const EXCLUDES(mutex_);

@@ -287,6 +287,7 @@ Status BrokerImpl::JoinOthers(std::optional<std::int64_t> clean_epoch) {
   if (colocated_ != nullptr) AwaitQuorum();
   GNEISS_ASSIGN_OR_RETURN(cluster_, ClusterNode::Join({.config = config_,
                                                        .log = engine_->metadata_log(),
+                                                       .queues = queues_,
                                                        .listeners = std::move(open),
                                                        .settings = std::move(settings),
                                                        .pause_detector = &pause_detector_,

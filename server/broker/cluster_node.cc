@@ -12,6 +12,7 @@
 #include "engine/api/disk_health.h"
 #include "engine/api/partition_places.h"
 #include "protocol/base/clock.h"
+#include "server/base/loops/work_queues.h"
 #include "server/cluster/controller/join_state.h"
 #include "server/cluster/member/clean_stop.h"
 #include "server/cluster/member/stray_partitions.h"
@@ -130,6 +131,10 @@ ClusterNode::ClusterNode(const Parts& parts, std::unique_ptr<ClusterMember> memb
            .quorum = member_->quorum(),
            .broker_epoch = [this] { return member_->broker_epoch(); },
            .distrusts_leader = std::bind_front(&ClusterMember::DistrustsLeader, member_.get()),
+           .read_producers =
+               [&queues = parts.queues](int log_dir, Worker::Task read) {
+                 queues.log_dir(log_dir).producer_reads.Post(std::move(read), {"followers"});
+               },
            .to_controllers = OptionsFor(config_, "in-sync-replicas", ways.to_controllers),
            .to_brokers = OptionsFor(config_, "fetcher", ways.to_brokers, member_->cluster_id())}),
       catch_up_(parts.log, config_.node_id),

@@ -38,8 +38,9 @@ class ClusterNode {
  public:
   // What it stands on; all of it outlives the node.
   struct Parts {
-    const BrokerConfig& config;               // has a quorum
-    engine::MetadataLog& log;                 // keeps who this node is
+    const BrokerConfig& config;  // has a quorum
+    engine::MetadataLog& log;    // keeps who this node is
+    WorkQueues& queues;
     std::vector<ListenerConfig> listeners;    // those that are open, with their ports
     std::function<ConfigMap()> settings;      // the broker's, as of now; any thread
     PauseDetector* pause_detector = nullptr;  // hears when the metadata are new

@@ -332,7 +332,8 @@ asio::awaitable<void> PrefetchColdProducers(RequestContext& ctx, std::vector<Bat
     const RequestContext::LogDirHold hold = ctx.HoldForLogDir(dir);
     if (!hold) co_return CloseForStalledLogDir(ctx, batches);
     auto work = [&batch] {
-      engine::PrefetchProducers(*batch.partition->log, (*batch.validated)->header.producer_id);
+      engine::PrefetchProducers(*batch.partition->log,
+                                {&(*batch.validated)->header.producer_id, 1});
       return true;
     };
     co_await ctx.broker().queues().log_dir(dir).producer_reads.Run(work, claim);

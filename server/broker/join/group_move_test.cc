@@ -10,6 +10,7 @@
 
 #include "engine/testing/batches.h"
 #include "engine/testing/temp_dir.h"
+#include "server/base/loops/work_queues.h"
 #include "server/broker/cluster_node.h"
 #include "server/cluster/controller/join_state.h"
 #include "server/cluster/controller/node_properties.h"
@@ -105,8 +106,10 @@ TEST_F(GroupMoveTest, WhatACrashLeavesOfTheOldTopicGoesAtTheNextStart) {
   config_.quorum->servers = {quorum.address()};
   config_.quorum->heartbeat_interval = std::chrono::milliseconds(10);
   {
+    WorkQueues queues;
     const auto node = ClusterNode::Join({.config = config_,
                                          .log = engine_->metadata_log(),
+                                         .queues = queues,
                                          .listeners = {{"PLAINTEXT", {}, "127.0.0.1", 4711}},
                                          .settings = [] { return ConfigMap(); }});
     ASSERT_TRUE(node.has_value()) << node.error().detail;

@@ -100,6 +100,7 @@ std::unique_ptr<ReplicaFetcher> FollowedPartitions::MakeLink(BrokerId leader, in
       .patience = options_.patience,
       .throttle = options_.throttle,
       .distrusts_leader = options_.distrusts_leader,
+      .read_producers = options_.read_producers,
       .has_let_go = [this](const PartitionKey& key,
                            const FollowProgress* progress) { GoOn(key, progress); }});
 }

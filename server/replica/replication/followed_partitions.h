@@ -48,6 +48,7 @@ class FollowedPartitions {
     std::chrono::milliseconds patience{4000};  // as that of each link
     ReplicationThrottle* throttle = nullptr;   // outlives the links; null: there is none
     ReplicaFetcher::DistrustsLeader distrusts_leader{};
+    ReplicaFetcher::PostRead read_producers{};
   };
 
   explicit FollowedPartitions(Options options) : options_(std::move(options)) {}

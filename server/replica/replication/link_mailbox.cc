@@ -15,8 +15,9 @@ void LinkMailbox::Tell(Change change) {
 }
 
 void LinkMailbox::TellWorked(const Ticket& ticket, Status status) {
+  const TimePoint now = Clock::System().Now();
   const MutexLock lock(mutex_);
-  mail_.worked.emplace_back(ticket, std::move(status));
+  mail_.worked.push_back({ticket, std::move(status), now});
   changed_.NotifyAll();
 }
 

@@ -32,10 +32,15 @@ class LinkMailbox {
     std::shared_ptr<FollowProgress> progress;
     bool goes_elsewhere = false;  // with the same leader epoch: its log must be at rest by then
   };
+  struct Worked {
+    Ticket ticket;
+    Status status;
+    TimePoint at;
+  };
   struct Mail {
     bool stop = false;
     std::vector<Change> changes;
-    std::vector<std::pair<Ticket, Status>> worked;
+    std::vector<Worked> worked;
     bool empty() const { return !stop && changes.empty() && worked.empty(); }
   };
 

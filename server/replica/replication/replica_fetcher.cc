@@ -8,9 +8,11 @@
 #include <glog/logging.h>
 
 #include "engine/api/commit_burst.h"
+#include "engine/api/producer_list.h"
 #include "protocol/base/process_memory.h"
 #include "protocol/error_codes.h"
 #include "protocol/messages/gneiss/fetch_write_batches.h"
+#include "protocol/records/record_batch.h"
 #include "server/base/burst_log.h"
 #include "server/replica/replication/log_ends.h"
 
@@ -105,7 +107,7 @@ std::optional<TimePoint> ReplicaFetcher::GatherUntil(TimePoint now, TimePoint pa
 }
 
 void ReplicaFetcher::TakeIn(LinkMailbox::Mail mail) {
-  for (const auto& [ticket, status] : mail.worked) TakeInWork(ticket, status);
+  for (auto& [ticket, status, at] : mail.worked) TakeInWork(ticket, std::move(status), at);
   for (LinkMailbox::Change& change : mail.changes) {
     if (change.goes_elsewhere) {
       const auto found = slots_.find(change.key);
@@ -129,11 +131,17 @@ void ReplicaFetcher::TakeIn(LinkMailbox::Mail mail) {
   }
 }
 
-void ReplicaFetcher::TakeInWork(const LinkMailbox::Ticket& ticket, const Status& status) {
+void ReplicaFetcher::TakeInWork(const LinkMailbox::Ticket& ticket, Status status, TimePoint at) {
+  Slot* const slot = Find(ticket);
+  if (auto work = slot != nullptr ? std::exchange(slot->awaits_producers, {}) : std::nullopt) {
+    if (slot->partition->log->offsets().log_end == slot->append_at)
+      return StartWork(ticket, *slot, std::move(*work));
+    status = Fail(Errc::kOutOfRange, "the log end offset changed while producers were read");
+  }
   for (auto& [dir, writes] : suspended_) writes.erase(ticket.number);
   std::erase_if(suspended_, [](const auto& dir) { return dir.second.empty(); });
-  Slot* const slot = Find(ticket);
   if (slot == nullptr) return;
+  was_slow_[slot->partition->log->log_dir_index()] = at - slot->work_began > kShortWait;
   CHECK_GT(writing_, 0U);
   --writing_;
   if (slot->round == round_) --awaited_;
@@ -408,17 +416,61 @@ void ReplicaFetcher::Perform(const PartitionKey& key, Slot& slot, LogWork work) 
   if (work.refused) refused_.fetch_add(1, std::memory_order_relaxed);
   if (work.kind != LogWork::Kind::kNone) {
     ++writing_;
-    ++awaited_;
-    slot.round = round_;
+    slot.round.reset();
+    if (!WouldDelayOthers(slot.partition->log->log_dir_index())) {
+      ++awaited_;
+      slot.round = round_;
+    }
     slot.work_began = Now();
   }
-  auto done = [mailbox = mailbox_, ticket = LinkMailbox::Ticket{key, slot.number}](Status status) {
-    mailbox->TellWorked(ticket, std::move(status));
-  };
   if (work.kind == LogWork::Kind::kTruncate || work.kind == LogWork::Kind::kRestart)
     ReportCut(slot, work);
-  StartLogWork(std::move(work), *slot.partition->log, slot.state.epoch(), std::move(done));
+  if (const LinkMailbox::Ticket ticket{key, slot.number}; ReadColdProducers(ticket, slot, work)) {
+    slot.awaits_producers = std::move(work);
+    slot.append_at = slot.partition->log->offsets().log_end;
+  } else {
+    StartWork(ticket, slot, std::move(work));
+  }
   GoOn(key, slot);
+}
+
+// The append would read them on this thread and under the log's mutex, for which requests wait.
+bool ReplicaFetcher::ReadColdProducers(const LinkMailbox::Ticket& ticket, const Slot& slot,
+                                       const LogWork& work) {
+  const engine::PartitionLog& log = *slot.partition->log;
+  if (work.batches.empty() || !options_.read_producers || !engine::HasColdProducers(log))
+    return false;
+  std::vector<ProducerId> ids;
+  for (const SharedBytes& batch : work.batches) {
+    const auto header = records::BatchHeader::Parse(batch.view());
+    if (header && header->has_producer_id() &&
+        engine::AppendReadsProducers(log, header->producer_id))
+      ids.push_back(header->producer_id);
+  }
+  if (ids.empty()) return false;
+  options_.read_producers(log.log_dir_index(), [mailbox = mailbox_, ticket, ids = std::move(ids),
+                                                partition = slot.partition] {
+    try {
+      engine::PrefetchProducers(*partition->log, ids);
+    } catch (const std::bad_alloc&) {  // the append reads them itself
+    }
+    mailbox->TellWorked(ticket, {});
+  });
+  return true;
+}
+
+void ReplicaFetcher::StartWork(const LinkMailbox::Ticket& ticket, const Slot& slot, LogWork work) {
+  auto done = [mailbox = mailbox_, ticket](Status status) {
+    mailbox->TellWorked(ticket, std::move(status));
+  };
+  StartLogWork(std::move(work), *slot.partition->log, slot.state.epoch(), std::move(done));
+}
+
+// Whether the next round should not wait for that directory, since another is faster.
+bool ReplicaFetcher::WouldDelayOthers(int log_dir) const {
+  const auto own = was_slow_.find(log_dir);
+  return own != was_slow_.end() && own->second &&
+         std::ranges::any_of(was_slow_, [](const auto& other) { return !other.second; });
 }
 
 bool ReplicaFetcher::RefusesTruncation(const Slot& slot, const LogWork& work) const {

@@ -43,6 +43,8 @@ class ReplicaFetcher {
  public:
   // Asked before committed records are truncated; true keeps them. Empty: never.
   using DistrustsLeader = std::function<bool(const TopicPartition&)>;
+  // Runs `read` on a thread of that log directory. Empty: the appends read for themselves.
+  using PostRead = std::function<void(int log_dir, std::move_only_function<void()> read)>;
 
   struct Options {
     BrokerId leader{-1};
@@ -55,6 +57,7 @@ class ReplicaFetcher {
     std::chrono::milliseconds patience{};
     ReplicationThrottle* throttle = nullptr;  // outlives the link; null: there is none
     DistrustsLeader distrusts_leader{};
+    PostRead read_producers{};
     // A partition that was to go is at rest. On the link's thread.
     std::function<void(const PartitionKey&, const FollowProgress*)> has_let_go{};
   };
@@ -91,11 +94,13 @@ class ReplicaFetcher {
     PartitionPtr partition;
     std::shared_ptr<FollowProgress> progress;
     FollowerState state;
-    std::uint64_t round = 0;                   // in which its log got the last work
+    std::optional<std::uint64_t> round{};      // that waits for its log's work
     bool goes_elsewhere = false;               // when that is done
     Offset leader_high_watermark = kNoOffset;  // of the last response
     bool has_refused_truncation = false;
     TimePoint work_began{};
+    std::optional<LogWork> awaits_producers{};  // an append, while its cold producers are read
+    Offset append_at = kNoOffset;               // the log end offset for which it was fetched
   };
 
   void Run();
@@ -103,7 +108,7 @@ class ReplicaFetcher {
   bool Gather();
   std::optional<TimePoint> GatherUntil(TimePoint now, TimePoint patience);
   void TakeIn(LinkMailbox::Mail mail);
-  void TakeInWork(const LinkMailbox::Ticket& ticket, const Status& status);
+  void TakeInWork(const LinkMailbox::Ticket& ticket, Status status, TimePoint at);
   void EndPauses(TimePoint now);
   bool HoldsTooMuch();
   bool SuspendSlowLogDirs();
@@ -123,6 +128,9 @@ class ReplicaFetcher {
 
   // Has the log do what the state has said.
   void Perform(const PartitionKey& key, Slot& slot, LogWork work);
+  bool ReadColdProducers(const LinkMailbox::Ticket& ticket, const Slot& slot, const LogWork& work);
+  void StartWork(const LinkMailbox::Ticket& ticket, const Slot& slot, LogWork work);
+  bool WouldDelayOthers(int log_dir) const;
   bool RefusesTruncation(const Slot& slot, const LogWork& work) const;
   void ReportCut(const Slot& slot, const LogWork& work);
   // Sees to it that the partition is asked for again, or why not.
@@ -160,6 +168,7 @@ class ReplicaFetcher {
   // written.
   std::map<int, std::set<std::uint64_t>> suspended_;
   TimePoint check_slow_at_;
+  std::map<int, bool> was_slow_;  // the last write of each log directory
 
   std::thread thread_;
 };

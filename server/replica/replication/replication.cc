@@ -33,7 +33,8 @@ Replication::Replication(const Parts& parts)
            .settings = parts.config.replica_fetch,
            .peer = parts.to_brokers,
            .throttle = &fetched_,
-           .distrusts_leader = parts.distrusts_leader}) {}
+           .distrusts_leader = parts.distrusts_leader,
+           .read_producers = parts.read_producers}) {}
 
 std::shared_ptr<ReplicaSet> Replication::BecomeLeader(const Partition& partition,
                                                       const PartitionImage& image) {

@@ -30,6 +30,7 @@ class Replication final : public ReplicaRoles {
     ActiveController& quorum;
     std::function<std::int64_t()> broker_epoch;  // of our registration
     ReplicaFetcher::DistrustsLeader distrusts_leader{};
+    ReplicaFetcher::PostRead read_producers{};
     PeerOptions to_controllers{};
     PeerOptions to_brokers{};
   };
