@@ -128,8 +128,7 @@ Result<std::unique_ptr<RocksEngine>> RocksEngine::Open(
   }
   GNEISS_RETURN_IF_ERROR(CheckDescriptors(stores, DescriptorLimit()));
   engine->write_timer_ = std::make_shared<WriteTimer>(file_system, engine->options_.data_dirs);
-  if (engine->options_.is_in_cluster || directories.size() > 1) file_system = engine->write_timer_;
-  file_system = std::make_shared<PassingErrors>(std::move(file_system));
+  file_system = std::make_shared<PassingErrors>(engine->write_timer_);
   engine->stores_ = std::make_unique<StoreSet>(engine->options_, std::move(directories),
                                                file_system, *engine->write_timer_);
   GNEISS_RETURN_IF_ERROR(engine->OpenDatabases(file_system));

@@ -240,6 +240,7 @@ class OnlyDiskTest(OverloadCase):
             with disk.being(State.HUNG):
                 self.client.send("Produce", crowds.PRODUCE_VERSION, fields)
                 wait_until(disk.has_stalled, "the write", SECONDS)
+                self.assertGreater(self.metric("gneiss_queue_disk_stall_seconds", queue="write"), 0)
                 for _ in range(4):
                     self.assertTrue(self.connect(self.broker.port).call("Metadata", 12)["Brokers"])
             response: Any = self.client.receive("Produce", crowds.PRODUCE_VERSION)

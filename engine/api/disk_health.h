@@ -14,8 +14,7 @@ namespace gneiss::engine {
 // What a broker of a cluster needs to know and do about a bad disk. REQUIRES: engines and logs come
 // from Engine::Open. Threads: any.
 
-// For each data directory, how long its oldest unfinished write or fsync has taken so far. Zero
-// for the only directory of a standalone broker. No I/O.
+// For each data directory, how long its oldest unfinished write or fsync has taken so far. No I/O.
 std::vector<std::chrono::nanoseconds> WriteStalls(const Engine& engine);
 // Only the path, health and partition count of each store. No I/O.
 std::vector<StoreStats> StoreStates(const Engine& engine);

@@ -607,8 +607,16 @@ std::vector<QueueStats> BrokerImpl::Queues() const {
   stats.push_back(connection_services_.response_memory->Stats());
   MemoryBudget& requests = *connection_services_.request_memory;
   stats.push_back(requests.waits().Stats("request_memory", clock().Now()));
-  for (int dir = 0; const auto& path : config_.log_dirs)
-    stats.emplace_back(requests.backlogs().StatsOf(dir++)).owner = path;
+  if (const auto& of_replicas = connection_services_.replica_request_memory)
+    stats.push_back(of_replicas->waits().Stats("replica_request_memory", clock().Now()));
+  // The backlogs count neither small requests nor the writes of followers and coordinators.
+  std::vector<std::chrono::nanoseconds> stalls(config_.log_dirs.size());
+  if (data_is_open_) stalls = engine::WriteStalls(*engine_);
+  for (std::size_t dir = 0; dir < config_.log_dirs.size(); ++dir) {
+    QueueStats& writes = stats.emplace_back(requests.backlogs().StatsOf(static_cast<int>(dir)));
+    writes.owner = config_.log_dirs[dir];
+    writes.stall_ns = std::max(writes.stall_ns, static_cast<std::uint64_t>(stalls.at(dir).count()));
+  }
   if (data_is_open_ && remote_tier_ != nullptr) {
     const engine::DownloadWaits blocks = remote_tier_->Stats().downloads;
     stats.push_back({.name = "remote_read",
