@@ -20,7 +20,11 @@ TOPIC_RESOURCE = 2
 
 class DisksTest(OverloadCase):
     def deploy(
-        self, replicas: list[int], partitions: int = 1, stall_timeout_ms: int = NEVER
+        self,
+        replicas: list[int],
+        partitions: int = 1,
+        stall_timeout_ms: int = NEVER,
+        bad_has_metadata: bool = False,
     ) -> None:
         """Each first partition has batches in an SST that has not been read yet."""
         settings = {
@@ -33,7 +37,9 @@ class DisksTest(OverloadCase):
         stack = self.enterContext(contextlib.ExitStack())
         self.nodes = Deployment(stack, self.folder, len(replicas), settings)
         self.node = self.nodes.nodes[0]
-        self.dirs = {"good": self.node.place.folder / "data", "bad": self.folder / "second"}
+        self.log_dirs = [self.node.place.folder / "data", self.folder / "second"]
+        names = ("bad", "good") if bad_has_metadata else ("good", "bad")
+        self.dirs = dict(zip(names, self.log_dirs, strict=True))
         self.disk = Disk(self.folder)
         self.node.environment = self.disk.environment | {
             "COMPAT_DISK_DIRECTORY": str(self.dirs["bad"])
@@ -65,7 +71,7 @@ class DisksTest(OverloadCase):
     def restart(self) -> None:
         self.nodes.await_ready()
         self.node.stop()
-        self.nodes.start(self.node, f"--data_dir={self.dirs['good']},{self.dirs['bad']}")
+        self.nodes.start(self.node, "--data_dir=" + ",".join(map(str, self.log_dirs)))
         self.nodes.await_ready()
         self.client = self.connect(self.node.place.port)
 
@@ -195,6 +201,24 @@ class DisksTest(OverloadCase):
                 self.fill("bad", 1, batch, 1)
         self.assertGreater(self.metric("gneiss_queue_started_total", queue="producer_read"), 0)
         self.assertIn(1, self.states("bad")[0]["IsrNodes"])
+
+    def test_an_empty_partition_fails_over_while_the_metadata_directory_hangs(self) -> None:
+        self.deploy([1, 2, 3], stall_timeout_ms=5000, bad_has_metadata=True)
+        assignments = [{"PartitionIndex": 0, "BrokerIds": [1, 2, 3]}]
+        wanted = {"NumPartitions": -1, "ReplicationFactor": -1, "Assignments": assignments}
+        self.nodes.call("CreateTopics", 5, Topics=[{"Name": "empty", **wanted}])
+        crowds.move_topic(self.client, "empty", 1, str(self.dirs["good"]))
+        fields = crowds.produce_fields("empty", records.batch([b"first"]))
+        with self.disk.being(State.HUNG):
+            self.connect(self.node.place.port).send("Produce", crowds.PRODUCE_VERSION, fields)
+            self.fill("good", 1, LARGE, 1)
+            self.client = self.connect(self.nodes.nodes[1].place.port)
+
+            def leader() -> Any:
+                topics = self.call("Metadata", 12, Topics=[{"Name": "empty"}])["Topics"]
+                return topics[0]["Partitions"][0]["LeaderId"]
+
+            wait_until(lambda: leader() != 1, "a failover", SECONDS, 0.2)
 
 
 class OnlyDiskTest(OverloadCase):

@@ -222,14 +222,18 @@ std::optional<DirectoryReports::LocalReplica> ClusterNode::ReplicaOf(
   }
   const auto store = engine.StoreOf(topic.id, id);
   const auto log_dir = static_cast<std::size_t>(replica->log->log_dir_index());
-  const StoreFitness fitness = store ? stores_.FitnessOf(store->number) : StoreFitness::kFit;
+  StoreFitness fitness = store ? stores_.FitnessOf(store->number) : StoreFitness::kFit;
+  if (fitness == StoreFitness::kFit) fitness = disks_.FitnessOf(log_dir);
+  // A replica's first write waits until its placement is in the metadata store.
+  if (fitness == StoreFitness::kFit && replica->log->offsets().log_end == Offset(0))
+    fitness = disks_.FitnessOfMetadataDir();
   const engine::ReplicaHealth health = replica->log->health();
   const ReplicaPlan plan =
       PlanForReplica(health, topic.partitions[static_cast<std::size_t>(id.value())],
                      config_.node_id, *replica->config);
   return DirectoryReports::LocalReplica{
       .log_dir = log_dir,
-      .fitness = fitness == StoreFitness::kFit ? disks_.FitnessOf(log_dir) : fitness,
+      .fitness = fitness,
       .is_damaged = plan.hands_over || disks_.HasDamagedCoordinator(*replica),
       .needs_replacement = plan.leaves_isr,
       .min_insync_replicas = static_cast<std::size_t>(replica->config->min_insync_replicas),

@@ -61,6 +61,11 @@ StoreFitness DiskMonitor::FitnessOf(std::size_t log_dir) const {
   return log_dirs_[log_dir].fitness();
 }
 
+StoreFitness DiskMonitor::FitnessOfMetadataDir() const {
+  const MutexLock lock(mutex_);
+  return metadata_writes_.fitness();
+}
+
 bool DiskMonitor::HasDamagedCoordinator(const Partition& partition) const {
   const MutexLock lock(mutex_);
   const auto found = damaged_coordinators_.find(partition.tp);
@@ -94,6 +99,8 @@ void DiskMonitor::CheckStalls(const engine::Engine& engine, const WorkQueues& qu
     {
       const MutexLock lock(mutex_);
       log_dirs_[i].Update(std::max(stalls[i], read_stall), stall_timeout_, Clock::System().Now());
+      if (config_.log_dirs[i] == config_.metadata_log_dir.value_or(config_.log_dirs.front()))
+        metadata_writes_.Update(stalls[i], stall_timeout_, Clock::System().Now());
     }
     const StoreFitness after = FitnessOf(i);
     has_trouble = has_trouble || after != StoreFitness::kFit;

@@ -41,6 +41,8 @@ class DiskMonitor {
 
   // kFit, kHung or kRecovering.
   StoreFitness FitnessOf(std::size_t log_dir) const EXCLUDES(mutex_);
+  // By its writes alone. kFit if it is none of the log directories.
+  StoreFitness FitnessOfMetadataDir() const EXCLUDES(mutex_);
   // Whether it is of an internal topic, and was unreadable in this leader epoch. Another replica
   // should lead even after the repair: a coordinator tries to load only once in each epoch.
   bool HasDamagedCoordinator(const Partition& partition) const EXCLUDES(mutex_);
@@ -79,6 +81,7 @@ class DiskMonitor {
   std::atomic<std::uint64_t> changes_ = 0;
   mutable Mutex mutex_;
   std::vector<StallWatch> log_dirs_ GUARDED_BY(mutex_);
+  StallWatch metadata_writes_ GUARDED_BY(mutex_);
   std::map<TopicPartition, LeaderEpoch> damaged_coordinators_ GUARDED_BY(mutex_);
   DiskStats stats_ GUARDED_BY(mutex_);
 
