@@ -11,6 +11,7 @@
 
 #include "engine/base/descriptor.h"
 #include "engine/files/small_files.h"
+#include "engine/files/timed_write.h"
 #include "protocol/base/big_endian.h"
 #include "protocol/base/shared_bytes.h"
 
@@ -108,10 +109,15 @@ void SyncedSizes::Write() {
   text += ChecksumLine(text);
   if (text == written_) return;
   written_at_ = Clock::System().Now();
-  const Descriptor out(database_ / kSyncedSizesFile, O_WRONLY | O_CREAT);
-  if (!out.ok() || ::pwrite(out.get(), text.data(), text.size(), 0) != std::ssize(text)) return;
-  if (text.size() == written_.size() || ::ftruncate(out.get(), std::ssize(text)) == 0)
-    written_ = std::move(text);
+  const std::filesystem::path path = database_ / kSyncedSizesFile;
+  const bool has_same_size = text.size() == written_.size();
+  bool is_written = false;
+  RunTimedWrite(path, [&] {
+    const Descriptor out(path, O_WRONLY | O_CREAT);
+    is_written = out.ok() && ::pwrite(out.get(), text.data(), text.size(), 0) == std::ssize(text) &&
+                 (has_same_size || ::ftruncate(out.get(), std::ssize(text)) == 0);
+  });
+  if (is_written) written_ = std::move(text);
 }
 
 }  // namespace gneiss::engine

@@ -1,10 +1,49 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/files/write_timer.h"
 #include <algorithm>
+#include "engine/files/timed_write.h"
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
 
 namespace gneiss::engine {
+namespace {
+
+// The directories of all timers of the process.
+struct TimedDirectories {
+  struct Entry {
+    std::string prefix;
+    std::weak_ptr<void> calls;
+    void (*time)(void* calls, const std::function<void()>& write) = nullptr;
+  };
+
+  static TimedDirectories& Own() {
+    static auto* const own = new TimedDirectories;  // threads may write during the exit
+    return *own;
+  }
+
+  Mutex mutex;
+  std::vector<Entry> entries GUARDED_BY(mutex);
+};
+
+}  // namespace
+
+void RunTimedWrite(const std::filesystem::path& file, const std::function<void()>& write) {
+  TimedDirectories& all = TimedDirectories::Own();
+  std::shared_ptr<void> calls;
+  decltype(TimedDirectories::Entry::time) time = nullptr;
+  {
+    const MutexLock lock(all.mutex);
+    for (const TimedDirectories::Entry& entry : all.entries) {
+      if (!file.native().starts_with(entry.prefix)) continue;
+      if (std::shared_ptr<void> alive = entry.calls.lock()) {
+        calls = std::move(alive);
+        time = entry.time;
+      }
+    }
+  }
+  if (time == nullptr) return write();
+  time(calls.get(), write);
+}
 
 class WriteTimer::Calls {
  public:
@@ -93,6 +132,17 @@ WriteTimer::WriteTimer(const std::shared_ptr<rocksdb::FileSystem>& base,
     : FileSystemWrapper(base) {
   for (const auto& directory : directories)
     by_prefix_.emplace_back(directory / "", std::make_shared<Calls>());
+  const auto time = [](void* calls, const std::function<void()>& write) {
+    const auto call = [&write] {
+      write();
+      return rocksdb::IOStatus::OK();
+    };
+    static_cast<Calls*>(calls)->Time(call).PermitUncheckedError();
+  };
+  TimedDirectories& all = TimedDirectories::Own();
+  const MutexLock lock(all.mutex);
+  std::erase_if(all.entries, [](const auto& entry) { return entry.calls.expired(); });
+  for (const auto& [prefix, calls] : by_prefix_) all.entries.push_back({prefix, calls, time});
 }
 
 std::vector<std::chrono::nanoseconds> WriteTimer::Stalls() const {
