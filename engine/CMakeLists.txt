@@ -9,6 +9,7 @@ target_link_libraries(gneiss_rocksdb_crc32c PUBLIC gneiss_base)
 # What runs for each batch or record, or for each partition at startup.
 gneiss_library(gneiss_engine
   SOURCES
+    api/aborted_in_view.cc
     api/batch_list.cc api/commit_burst.cc api/headroom_policy.cc api/log_gaps.cc
     api/partition_log.cc api/shipped_batches.cc base/rocks_status.cc cleaner/cleaning_judge.cc
     base/key_hash.cc cleaner/key_map.cc cleaner/transaction_scan.cc database/batch_cursor.cc
@@ -99,6 +100,7 @@ set(eviction GNEISS_TINY_PRODUCER_CACHE=1)
 gneiss_test(engine_test SLOW
   SOURCES
     engine_test.cc model_test.cc stored_bytes_test.cc
+    api/aborted_in_view_test.cc
     api/shipped_batches_test.cc base/rocks_status_test.cc base/sync_directory_test.cc
     clone/clone_test.cc
     format/format_test.cc

@@ -30,7 +30,8 @@
 //     be written again.
 //  5. Rewrite has RocksDB compact the files, and its filter asks the judge about each batch.
 //  6. RecordClean notes how far the log is compacted. A crash before that costs only time: the
-//     same compaction again changes nothing.
+//     same compaction again changes nothing. Until then the log knows aborted transactions whose
+//     markers may be gone (aborted_in_view.h).
 
 namespace gneiss::engine {
 namespace {

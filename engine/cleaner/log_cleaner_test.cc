@@ -7,7 +7,9 @@
 #include <string>
 #include <vector>
 
+#include "engine/api/aborted_in_view.h"
 #include "engine/testing/cleaner_fixture.h"
+#include "protocol/records/aborted_filter.h"
 
 namespace gneiss::engine {
 namespace {
@@ -40,6 +42,20 @@ class LogCleanerTest : public testing::CleanerFixture {
     }
     std::function<void()> hook;
   };
+
+  // A compaction that is stopped as soon as it has rewritten a piece, and records nothing.
+  void CleanFirstPiece() {
+    Flush();
+    HookedClock clock;
+    Throttle throttle(1e18, clock);
+    clock.hook = [&, before = Files()] {
+      if (Files() != before) throttle.Stop();
+    };
+    const auto view = rocks_log().cleaning_view();
+    const auto range =
+        FindCleanable(view.family, view.config, view.offsets, view.first_dirty, clock_.WallMs());
+    EXPECT_FALSE(LogCleaner(1 << 20, throttle, clock_).Clean(rocks_log(), *range).has_value());
+  }
 
   Texts Files() const {
     Texts names;
@@ -292,6 +308,32 @@ TEST_F(LogCleanerTest, AbortedRecordsGoThenTheirMarkerThenTheirIndexEntry) {
   EXPECT_EQ(aborted(), 0U);
   EXPECT_EQ(log_->ActiveProducers().size(), 1U) << "producers are not forgotten with their records";
   EXPECT_EQ(log_->ActiveProducers().front().last_sequence, 1);
+}
+
+TEST_F(LogCleanerTest, ACommittedRecordIsServedAfterAnAbortMarkerThatWasRemoved) {
+  config_.delete_retention_ms = 0;
+  config_.min_cleanable_dirty_ratio = 0;
+  config_.segment_bytes = 1 << 20;  // so every file is a piece
+  SetConfig();
+  From producer{.producer_id = 7};
+  PutInTransaction(producer, {{"a", "aborted"}});
+  PutMarker(ControlType::kAbort, producer);
+  const Offset committed = PutInTransaction(producer, {{"b", std::string(600'000, 'x')}});
+  PutMarker(ControlType::kCommit, producer);
+  Flush();
+  Put({{"c", std::string(600'000, 'x')}});
+  ASSERT_TRUE(Clean());  // the record goes
+  Put({{"d", "1"}});
+  CleanFirstPiece();  // the marker gets its horizon
+  CleanFirstPiece();
+  ASSERT_EQ(Batches(), (Texts{"2-2", "3-3", "4-4", "5-5"}));
+  ASSERT_EQ(log_->AbortedTransactions(Offset(0), Offset(5)).size(), 1U);
+
+  ReadView view = Read(Offset(0), {.bytes_max = 1 << 22, .upper_bound = Offset(5)}).value();
+  records::AbortedFilter filter(AbortedInView(*log_, Offset(0), view).value());
+  const auto first = records::BatchHeader::Parse(view.batches.front().view()).value();
+  EXPECT_EQ(first.base_offset, committed);
+  EXPECT_FALSE(filter.IsAborted(first));
 }
 
 TEST_F(LogCleanerTest, ACommitMarkerStaysAsLongAsARecordOfItsTransaction) {

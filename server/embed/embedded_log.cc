@@ -5,6 +5,7 @@
 #include <future>
 #include <utility>
 
+#include "engine/api/aborted_in_view.h"
 #include "protocol/base/lost_pages.h"
 #include "protocol/records/aborted_filter.h"
 #include "protocol/records/batch_builder.h"
@@ -63,12 +64,13 @@ Status DecodeRecords(const records::RecordBatchView& batch, Offset from,
 
 Result<embed::ReadResult> ReadCommitted(const engine::PartitionLog& log, Offset from,
                                         const engine::ReadLimits& limits) {
-  GNEISS_ASSIGN_OR_RETURN(const engine::ReadView view, log.Read(from, limits));
+  GNEISS_ASSIGN_OR_RETURN(engine::ReadView view, log.Read(from, limits));
   if (view.batches.empty())
     return embed::ReadResult{.next_offset = std::max(from, limits.upper_bound).value()};
+  GNEISS_ASSIGN_OR_RETURN(const auto aborted, engine::AbortedInView(log, from, view));
+  records::AbortedFilter filter(aborted);
   GNEISS_ASSIGN_OR_RETURN(const auto last, records::BatchHeader::Parse(view.batches.back().view()));
   embed::ReadResult result{.next_offset = last.next_offset().value()};
-  records::AbortedFilter filter(log.AbortedTransactions(from, last.next_offset()));
   for (const SharedBytes& bytes : view.batches) {
     GNEISS_ASSIGN_OR_RETURN(const auto batch, records::RecordBatchView::Parse(bytes.view()));
     if (!filter.IsAborted(batch.header()) && !batch.header().is_control()) {

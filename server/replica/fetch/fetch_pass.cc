@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "engine/api/aborted_in_view.h"
 #include "engine/api/joint_append.h"
 #include "engine/api/log_gaps.h"
 #include "protocol/base/big_endian.h"
@@ -364,11 +365,15 @@ FetchPass::Outcome FetchPass::ReadBatches(const FetchItem& item, const engine::L
   const engine::BatchList& batches = answer.view.batches;
   const bool needs_aborted = answer.aborted && !batches.empty();
   const bool lists_aborted = needs_aborted && !answer.view.aborted;
-  if (lists_aborted) {
-    answer.aborted = item.partition->log->AbortedTransactions(item.target->fetch_offset,
-                                                              OffsetBehind(batches.back()));
-  } else if (needs_aborted) {
-    answer.aborted = std::move(answer.view.aborted);
+  if (needs_aborted) {
+    auto aborted =
+        engine::AbortedInView(*item.partition->log, item.target->fetch_offset, answer.view);
+    if (!aborted) {
+      answer = FetchedPartition();
+      Refuse(ToKafka(Errc::kStorage), answer);
+      return Outcome::kRead;
+    }
+    answer.aborted = std::move(*aborted);
   }
   if (HasChangedUnderRead(item, result.before, lists_aborted)) return Outcome::kOutdated;
   bytes_ += answer.view.bytes;

@@ -278,6 +278,16 @@ TEST_F(FetchPassTest, ReadCommittedStopsAtTheLastStableOffsetAndListsAbortedTran
   EXPECT_TRUE(answers[1].aborted->empty());
 }
 
+TEST_F(FetchPassTest, AnAbortedTransactionIsNotListedOnceItsBatchesAndItsMarkerAreGone) {
+  logs_[0]->Put(2);
+  logs_[0]->Put(2);
+  logs_[0]->SetAborted({{ProducerId(5), Offset(0), Offset(1)}});
+  const auto answers = Read({.bound = FetchBound::kLastStableOffset, .bytes_max = kMegabyte});
+  EXPECT_EQ(answers[0].view.batches.size(), 2u);
+  ASSERT_TRUE(answers[0].aborted.has_value());
+  EXPECT_TRUE(answers[0].aborted->empty());
+}
+
 // What is known of aborted transactions goes with their records. A slow reader has them still, and
 // got them as committed.
 TEST_F(FetchPassTest, AbortedRecordsThatExpireWhileTheyAreReadAreNotServed) {

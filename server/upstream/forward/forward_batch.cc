@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/api/aborted_in_view.h"
 #include "protocol/records/aborted_filter.h"
 #include "protocol/records/batch_builder.h"
 #include "protocol/records/record_iterator.h"
@@ -28,15 +29,14 @@ class BatchMerger {
 
   Status AddFrom(const engine::PartitionLog& log) {
     GNEISS_ASSIGN_OR_RETURN(
-        const engine::ReadView view,
+        engine::ReadView view,
         log.Read(position(), {.bytes_max = kForwardReadBytes, .upper_bound = read_.to}));
     if (view.batches.empty()) {
       range_.end = read_.to;
       return {};
     }
-    GNEISS_ASSIGN_OR_RETURN(const auto last,
-                            records::BatchHeader::Parse(view.batches.back().view()));
-    aborted_ = records::AbortedFilter(log.AbortedTransactions(position(), last.next_offset()));
+    GNEISS_ASSIGN_OR_RETURN(const auto aborted, engine::AbortedInView(log, position(), view));
+    aborted_ = records::AbortedFilter(aborted);
     for (const SharedBytes& bytes : view.batches) {
       GNEISS_ASSIGN_OR_RETURN(const auto batch, records::RecordBatchView::Parse(bytes.view()));
       GNEISS_RETURN_IF_ERROR(Add(batch));
