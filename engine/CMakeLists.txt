@@ -103,7 +103,7 @@ gneiss_test(engine_test SLOW
     api/aborted_in_view_test.cc
     api/shipped_batches_test.cc base/rocks_status_test.cc base/sync_directory_test.cc
     clone/clone_test.cc
-    format/format_test.cc
+    files/write_timer_test.cc format/format_test.cc
     housekeeping/housekeeper_test.cc housekeeping/merge_plan_test.cc
     housekeeping/retention_clock_test.cc housekeeping/retention_plan_test.cc
     log/joint_write_test.cc log/log_size_test.cc log/partition_log_test.cc log/time_lookup_test.cc

@@ -101,7 +101,7 @@ class RocksFileSystem : public rocksdb::FileSystemWrapper {
       : rocksdb::FileSystemWrapper(faults), faults_(std::move(faults)) {}
 
   const std::shared_ptr<DiskFaults> faults_;
-  SyncedSizes synced_sizes_;
+  SyncedSizes synced_sizes_{*faults_};
   std::atomic<bool> options_allowed_ = false;
   std::atomic<bool> fail_next_wal_ = false;
   std::atomic<bool> is_recovering_ = false;  // or was told to

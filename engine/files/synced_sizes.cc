@@ -112,7 +112,7 @@ void SyncedSizes::Write() {
   const std::filesystem::path path = database_ / kSyncedSizesFile;
   const bool has_same_size = text.size() == written_.size();
   bool is_written = false;
-  RunTimedWrite(path, [&] {
+  RunTimedWrite(file_system_, path, [&] {
     const Descriptor out(path, O_WRONLY | O_CREAT);
     is_written = out.ok() && ::pwrite(out.get(), text.data(), text.size(), 0) == std::ssize(text) &&
                  (has_same_size || ::ftruncate(out.get(), std::ssize(text)) == 0);

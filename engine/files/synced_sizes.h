@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <rocksdb/file_system.h>
+
 #include <cstdint>
 #include <filesystem>
 #include <map>
@@ -24,6 +26,9 @@ class SyncedSizes {
     std::uint32_t head = 0;  // the file's first four bytes, a checksum that tells it from others
   };
   using Sizes = std::map<std::string, Entry>;  // by file name
+
+  // `files`, the database's file system, outlives it.
+  explicit SyncedSizes(const rocksdb::FileSystem& files) : file_system_(files) {}
 
   // Empty if the file is missing or damaged.
   static Sizes Read(const std::filesystem::path& database);
@@ -54,6 +59,7 @@ class SyncedSizes {
 
   void Write() REQUIRES(mutex_);
 
+  const rocksdb::FileSystem& file_system_;
   mutable Mutex mutex_;
   std::filesystem::path database_ GUARDED_BY(mutex_);
   std::map<std::string, File> files_ GUARDED_BY(mutex_);

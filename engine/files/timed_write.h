@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <rocksdb/file_system.h>
+
 #include <filesystem>
 #include <functional>
 
 namespace gneiss::engine {
 
-// Runs a write that bypasses RocksDB's file system, so that the WriteTimer of the file's directory,
-// if there is one, sees it hang. Threads: any.
-void RunTimedWrite(const std::filesystem::path& file, const std::function<void()>& write);
+// Runs a write of `file` that does not go through `files`, so that a WriteTimer that `files` is or
+// wraps sees it hang. Threads: any.
+void RunTimedWrite(const rocksdb::FileSystem& files, const std::filesystem::path& file,
+                   const std::function<void()>& write);
 
 }  // namespace gneiss::engine

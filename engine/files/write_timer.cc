@@ -6,44 +6,6 @@
 #include "protocol/base/mutex.h"
 
 namespace gneiss::engine {
-namespace {
-
-// The directories of all timers of the process.
-struct TimedDirectories {
-  struct Entry {
-    std::string prefix;
-    std::weak_ptr<void> calls;
-    void (*time)(void* calls, const std::function<void()>& write) = nullptr;
-  };
-
-  static TimedDirectories& Own() {
-    static auto* const own = new TimedDirectories;  // threads may write during the exit
-    return *own;
-  }
-
-  Mutex mutex;
-  std::vector<Entry> entries GUARDED_BY(mutex);
-};
-
-}  // namespace
-
-void RunTimedWrite(const std::filesystem::path& file, const std::function<void()>& write) {
-  TimedDirectories& all = TimedDirectories::Own();
-  std::shared_ptr<void> calls;
-  decltype(TimedDirectories::Entry::time) time = nullptr;
-  {
-    const MutexLock lock(all.mutex);
-    for (const TimedDirectories::Entry& entry : all.entries) {
-      if (!file.native().starts_with(entry.prefix)) continue;
-      if (std::shared_ptr<void> alive = entry.calls.lock()) {
-        calls = std::move(alive);
-        time = entry.time;
-      }
-    }
-  }
-  if (time == nullptr) return write();
-  time(calls.get(), write);
-}
 
 class WriteTimer::Calls {
  public:
@@ -102,6 +64,10 @@ class WriteTimer::File : public rocksdb::FSWritableFileOwnerWrapper {
                              rocksdb::IODebugContext* debug) override {
     return calls_->Time([&] { return target()->Allocate(at, bytes, options, debug); });
   }
+  rocksdb::IOStatus Truncate(std::uint64_t bytes, const rocksdb::IOOptions& options,
+                             rocksdb::IODebugContext* debug) override {
+    return calls_->Time([&] { return target()->Truncate(bytes, options, debug); });
+  }
 
  private:
   const std::shared_ptr<Calls> calls_;
@@ -132,17 +98,6 @@ WriteTimer::WriteTimer(const std::shared_ptr<rocksdb::FileSystem>& base,
     : FileSystemWrapper(base) {
   for (const auto& directory : directories)
     by_prefix_.emplace_back(directory / "", std::make_shared<Calls>());
-  const auto time = [](void* calls, const std::function<void()>& write) {
-    const auto call = [&write] {
-      write();
-      return rocksdb::IOStatus::OK();
-    };
-    static_cast<Calls*>(calls)->Time(call).PermitUncheckedError();
-  };
-  TimedDirectories& all = TimedDirectories::Own();
-  const MutexLock lock(all.mutex);
-  std::erase_if(all.entries, [](const auto& entry) { return entry.calls.expired(); });
-  for (const auto& [prefix, calls] : by_prefix_) all.entries.push_back({prefix, calls, time});
 }
 
 std::vector<std::chrono::nanoseconds> WriteTimer::Stalls() const {
@@ -187,6 +142,37 @@ rocksdb::IOStatus WriteTimer::NewDirectory(const std::string& name,
   rocksdb::IOStatus opened = target()->NewDirectory(name, options, directory, debug);
   if (opened.ok()) *directory = std::make_unique<Directory>(std::move(*directory), CallsOf(name));
   return opened;
+}
+
+rocksdb::IOStatus WriteTimer::DeleteFile(const std::string& name, const rocksdb::IOOptions& options,
+                                         rocksdb::IODebugContext* debug) {
+  return CallsOf(name)->Time([&] { return target()->DeleteFile(name, options, debug); });
+}
+
+rocksdb::IOStatus WriteTimer::RenameFile(const std::string& from, const std::string& to,
+                                         const rocksdb::IOOptions& options,
+                                         rocksdb::IODebugContext* debug) {
+  return CallsOf(to)->Time([&] { return target()->RenameFile(from, to, options, debug); });
+}
+
+rocksdb::IOStatus WriteTimer::LinkFile(const std::string& from, const std::string& to,
+                                       const rocksdb::IOOptions& options,
+                                       rocksdb::IODebugContext* debug) {
+  return CallsOf(to)->Time([&] { return target()->LinkFile(from, to, options, debug); });
+}
+
+void WriteTimer::Time(const std::string& name, const std::function<void()>& write) const {
+  const auto call = [&write] {
+    write();
+    return rocksdb::IOStatus::OK();
+  };
+  CallsOf(name)->Time(call).PermitUncheckedError();
+}
+
+void RunTimedWrite(const rocksdb::FileSystem& files, const std::filesystem::path& file,
+                   const std::function<void()>& write) {
+  const auto* const timer = files.CheckedCast<WriteTimer>();
+  timer != nullptr ? timer->Time(file, write) : write();
 }
 
 }  // namespace gneiss::engine

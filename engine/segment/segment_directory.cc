@@ -16,6 +16,7 @@
 #include "engine/base/rocks_status.h"
 #include "engine/files/failed_sync.h"
 #include "engine/files/keep_damaged.h"
+#include "engine/files/timed_write.h"
 #include "engine/format/format.h"
 
 namespace gneiss::engine {
@@ -173,9 +174,14 @@ void SegmentDirectory::RemoveLink(const SegmentFile& file) {
   file_system_->DeleteFile(LinkOf(file), rocksdb::IOOptions(), nullptr).PermitUncheckedError();
 }
 
+void SegmentDirectory::RemoveIndex(const SegmentFile& file) const {
+  const fs::path index = SegmentIndexPath(PathOf(file));
+  RunTimedWrite(*file_system_, index, [&index] { ::unlink(index.c_str()); });
+}
+
 void SegmentDirectory::Remove(const SegmentFile& file) {
   RemoveLink(file);
-  ::unlink(SegmentIndexPath(PathOf(file)).c_str());
+  RemoveIndex(file);
   const rocksdb::IOStatus removed =
       file_system_->DeleteFile(PathOf(file), rocksdb::IOOptions(), nullptr);
   LOG_IF(WARNING, !removed.ok()) << "segment stays until the next start path=" << PathOf(file)
@@ -202,7 +208,7 @@ Result<std::unique_ptr<SegmentDirectory>> SegmentDirectory::OpenWorkplace(
 
 Status SegmentDirectory::TakeFrom(const SegmentDirectory& workplace, const SegmentFile& file) {
   const fs::path path = workplace.PathOf(file);
-  ::unlink(SegmentIndexPath(PathOf(file)).c_str());
+  RemoveIndex(file);
   GNEISS_RETURN_IF_ERROR(
       FromRocks(file_system_->RenameFile(path, PathOf(file), rocksdb::IOOptions(), nullptr),
                 "rename " + path.string()));

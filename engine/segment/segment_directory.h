@@ -60,6 +60,7 @@ class SegmentDirectory {
   int room_for_files() const;
   Status Rename(const SegmentFile& from, const SegmentFile& to);
   void Remove(const SegmentFile& file);  // what cannot be removed goes at the next start
+  void RemoveIndex(const SegmentFile& file) const;
   // A second name for the same file, which RocksDB takes over and removes.
   Result<std::filesystem::path> LinkForRocks(const SegmentFile& file);
   // Fsyncs the names. Without it a power cut may take a file that was fsynced.

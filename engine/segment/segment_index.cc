@@ -9,6 +9,7 @@
 #include <glog/logging.h>
 
 #include "engine/files/sst_format.h"
+#include "engine/files/timed_write.h"
 #include "engine/segment/segment.h"
 #include "protocol/base/big_endian.h"
 #include "protocol/base/crc32c.h"
@@ -162,13 +163,14 @@ Status Segment::WriteIndex() {
     SetIndexed(end);
     if (file_.sealed || is_index_discarded_) return {};
   }
-  StoreSegmentIndex(SegmentIndexPath(directory_->PathOf(file())), body);
+  const std::filesystem::path path = SegmentIndexPath(directory_->PathOf(file()));
+  RunTimedWrite(directory_->file_system(), path, [&] { StoreSegmentIndex(path, body); });
   return {};
 }
 
 void Segment::DiscardIndex() const {
   is_index_discarded_ = true;
-  ::unlink(SegmentIndexPath(directory_->PathOf(file())).c_str());
+  directory_->RemoveIndex(file());
 }
 
 void Segment::SetIndexed(std::uint64_t bytes) {
