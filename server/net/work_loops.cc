@@ -18,7 +18,6 @@
 #include "server/net/detached_request.h"
 #include "server/net/dispatch/claim.h"
 #include "server/net/dispatch/memory_turn.h"
-#include "server/net/dispatch/request_wakeup.h"
 
 namespace gneiss::server {
 

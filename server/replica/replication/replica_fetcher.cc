@@ -133,9 +133,10 @@ void ReplicaFetcher::TakeIn(LinkMailbox::Mail mail) {
 
 void ReplicaFetcher::TakeInWork(const LinkMailbox::Ticket& ticket, Status status, TimePoint at) {
   Slot* const slot = Find(ticket);
-  if (auto work = slot != nullptr ? std::exchange(slot->awaits_producers, {}) : std::nullopt) {
-    if (slot->partition->log->offsets().log_end == slot->append_at)
-      return StartWork(ticket, *slot, std::move(*work));
+  if (auto append = slot != nullptr ? std::exchange(slot->awaits_producers, {}) : std::nullopt) {
+    auto& [work, log_end] = *append;
+    if (slot->partition->log->offsets().log_end == log_end)
+      return StartWork(ticket, *slot, std::move(work));
     status = Fail(Errc::kOutOfRange, "the log end offset changed while producers were read");
   }
   for (auto& [dir, writes] : suspended_) writes.erase(ticket.number);
@@ -426,8 +427,7 @@ void ReplicaFetcher::Perform(const PartitionKey& key, Slot& slot, LogWork work) 
   if (work.kind == LogWork::Kind::kTruncate || work.kind == LogWork::Kind::kRestart)
     ReportCut(slot, work);
   if (const LinkMailbox::Ticket ticket{key, slot.number}; ReadColdProducers(ticket, slot, work)) {
-    slot.awaits_producers = std::move(work);
-    slot.append_at = slot.partition->log->offsets().log_end;
+    slot.awaits_producers.emplace(std::move(work), slot.partition->log->offsets().log_end);
   } else {
     StartWork(ticket, slot, std::move(work));
   }

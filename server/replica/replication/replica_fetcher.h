@@ -99,8 +99,8 @@ class ReplicaFetcher {
     Offset leader_high_watermark = kNoOffset;  // of the last response
     bool has_refused_truncation = false;
     TimePoint work_began{};
-    std::optional<LogWork> awaits_producers{};  // an append, while its cold producers are read
-    Offset append_at = kNoOffset;               // the log end offset for which it was fetched
+    // An append, and the log end offset for which it was fetched, while cold producers are read.
+    std::optional<std::pair<LogWork, Offset>> awaits_producers{};
   };
 
   void Run();
