@@ -116,7 +116,7 @@ std::vector<std::shared_ptr<RestServer>> AdminServer::RegistryServers() const {
 
 void AdminServer::OpenControlSocket() {
   if (std::exchange(has_control_socket_, true)) return;
-  http_->OpenControlSocket(parts_.config.metadata_log_dir.value_or(parts_.config.log_dirs.front()));
+  http_->OpenControlSocket(parts_.config.metadata_dir());
 }
 
 std::string AdminServer::address() const {

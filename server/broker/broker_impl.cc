@@ -239,8 +239,7 @@ Status BrokerImpl::OpenData() {
                              .config = config_,
                              .sender = std::bind_front(&LazySender::Get, &sender_)});
   key_indexer_ =
-      std::make_unique<KeyIndexer>(config_.metadata_log_dir.value_or(config_.log_dirs.front()),
-                                   *engine_, *metadata_, *partitions_);
+      std::make_unique<KeyIndexer>(config_.metadata_dir(), *engine_, *metadata_, *partitions_);
   OpenCoordinators();
   OpenSharePartitions();
   OpenDelays();

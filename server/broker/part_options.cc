@@ -113,7 +113,7 @@ ClientQuotas::Windows QuotaWindowsOf(const BrokerConfig& config) {
 engine::EngineOptions EngineOptionsOf(const BrokerConfig& config, const MemoryPlan& memory) {
   engine::EngineOptions options;
   options.data_dirs = config.log_dirs;
-  options.metadata_dir = config.metadata_log_dir.value_or(config.log_dirs.front());
+  options.metadata_dir = config.metadata_dir();
   options.retention_check_interval = config.log_retention_check_interval;
   options.cleaner = CleanerOptionsOf(config);
   options.is_in_cluster = config.quorum.has_value();

@@ -95,6 +95,7 @@ struct BrokerConfig {
   std::string inter_broker_listener = "PLAINTEXT";
   std::vector<std::filesystem::path> log_dirs{"./gneiss-data"};
   std::optional<std::filesystem::path> metadata_log_dir;
+  std::filesystem::path metadata_dir() const { return metadata_log_dir.value_or(log_dirs.front()); }
   std::int64_t metadata_log_max_record_bytes_between_snapshots = 20'971'520;
   std::chrono::milliseconds metadata_log_max_snapshot_interval{3'600'000};  // 0: none
 

@@ -70,7 +70,7 @@ class BrokerRestore {
   const RestoreOptions& options_;
   engine::Engine& engine_;
   engine::MetadataLog& log_;
-  const std::filesystem::path directory_ = MetadataDirOf(config_);
+  const std::filesystem::path directory_ = config_.metadata_dir();
   const bool is_read_only_ =
       ConfigBoolean(StaticSetting(config_.static_values, "gneiss.remote.read.only"));
   MetadataImagePtr image_;

@@ -58,10 +58,6 @@ std::string StaticSetting(const ConfigMap& settings, const char* name) {
                                              : BrokerKeyOf(name).default_value.value_or(""));
 }
 
-std::filesystem::path MetadataDirOf(const BrokerConfig& config) {
-  return config.metadata_log_dir.value_or(config.log_dirs.front());
-}
-
 // A snapshot has no objects of its own, and reads those of its original.
 Result<std::string> RemoteUrlOf(const BrokerConfig& config, engine::MetadataLog& metadata) {
   const ConfigMap& settings = config.static_values;
@@ -74,7 +70,7 @@ Result<std::string> RemoteUrlOf(const BrokerConfig& config, engine::MetadataLog&
   GNEISS_ASSIGN_OR_RETURN(const std::string last, engine::LastRemoteUrl(metadata));
   std::error_code ignored;  // the store reports a directory that is missing
   const auto own =
-      std::filesystem::absolute(MetadataDirOf(config) / engine::kRemoteDirectory, ignored);
+      std::filesystem::absolute(config.metadata_dir() / engine::kRemoteDirectory, ignored);
   if (last.empty()) ::mkdir(own.c_str(), 0700);
   const bool has_own = std::filesystem::exists(own, ignored);
   return !has_own && last.starts_with("file:") ? last : "file://" + own.string();

@@ -16,7 +16,6 @@ namespace gneiss::server::remote {
 // The value or the default; empty if there is neither.
 std::string StaticSetting(const ConfigMap& settings, const char* name);
 
-std::filesystem::path MetadataDirOf(const BrokerConfig& config);
 // Creates the default directory of a broker that has no bucket yet.
 Result<std::string> RemoteUrlOf(const BrokerConfig& config, engine::MetadataLog& metadata);
 

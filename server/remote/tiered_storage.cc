@@ -223,7 +223,7 @@ Result<std::unique_ptr<RemoteTier>> OpenTieredStorage(const TierParts& parts) {
       parts.metadata_log,
       {.store = std::move(store),
        .url = url,
-       .metadata_dir = MetadataDirOf(parts.config),
+       .metadata_dir = parts.config.metadata_dir(),
        .host = std::make_shared<BrokerTierHost>(parts),
        .is_standalone = !parts.config.quorum,
        .is_read_only = is_read_only,

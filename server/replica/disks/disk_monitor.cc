@@ -99,7 +99,7 @@ void DiskMonitor::CheckStalls(const engine::Engine& engine, const WorkQueues& qu
     {
       const MutexLock lock(mutex_);
       log_dirs_[i].Update(std::max(stalls[i], read_stall), stall_timeout_, Clock::System().Now());
-      if (config_.log_dirs[i] == config_.metadata_log_dir.value_or(config_.log_dirs.front()))
+      if (config_.log_dirs[i] == config_.metadata_dir())
         metadata_writes_.Update(stalls[i], stall_timeout_, Clock::System().Now());
     }
     const StoreFitness after = FitnessOf(i);
