@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <limits>
 #include <memory>
 #include <span>
 #include <string>
@@ -29,6 +30,8 @@ struct CleaningRules {
   TimestampMs now = 0;                   // the broker's clock when the clean began
   std::int64_t delete_retention_ms = 0;  // how long tombstones and spent markers stay
   bool keeps_tombstones = false;         // and markers, beyond that time
+  // Those at or above it stay too: the log has not recorded that it is compacted there.
+  Offset first_dirty{std::numeric_limits<std::int64_t>::max()};
 
   // Transactions that were aborted, by producer, as pairs of first and marker offset in order.
   std::unordered_map<ProducerId, std::vector<std::pair<Offset, Offset>>> aborted = {};

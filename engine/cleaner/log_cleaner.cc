@@ -172,6 +172,7 @@ Result<LogCleaner::Stats> LogCleaner::Clean(RocksPartitionLog& log, const Cleana
   run.rules->now = clock_.WallMs();
   run.rules->delete_retention_ms = view.config.delete_retention_ms;
   run.rules->keeps_tombstones = view.config.keeps_tombstones;
+  run.rules->first_dirty = range.from;
   run.rules->earlier = log.earlier_epochs();
   run.rules->producers = log.LastRecordsOfProducers();
   for (const format::AbortedTxn& txn : aborted) {

@@ -215,6 +215,27 @@ TEST_F(LogCleanerTest, ATombstoneStaysForDeleteRetentionMs) {
   EXPECT_EQ(Contents(), (Texts{"1 b=1", "5 c=3"}));
 }
 
+// A backup takes the clean end for the limit of what may be gone.
+TEST_F(LogCleanerTest, ATombstoneStaysUntilACompactionOfItsOffsetIsRecorded) {
+  config_.delete_retention_ms = 0;
+  config_.segment_bytes = 1 << 20;  // so every file is a piece
+  SetConfig();
+  Put({{"a", std::nullopt}});
+  Put({{"b", std::string(600'000, 'x')}});
+  Flush();
+  Put({{"c", std::string(600'000, 'x')}});
+  Put({{"d", "1"}});
+  CleanFirstPiece();  // the tombstone gets its horizon
+  ASSERT_EQ(log_->offsets().clean_end, Offset(0));
+  ASSERT_TRUE(Clean());
+  EXPECT_EQ(Batches().front(), "0-0");
+  config_.min_cleanable_dirty_ratio = 0;
+  SetConfig();
+  Put({{"d", "2"}});
+  ASSERT_TRUE(Clean());
+  EXPECT_EQ(Batches().front(), "1-1");
+}
+
 // Such a batch was passed over: the tombstone of its record went, and the record was there again.
 TEST_F(LogCleanerTest, ADeletedRecordDoesNotComeBackInTheBatchThatTheLogStartCuts) {
   config_.delete_retention_ms = 0;
