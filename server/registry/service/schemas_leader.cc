@@ -22,8 +22,8 @@ SchemasLeader::Response SyncSchemasError(ErrorCode code) {
   return response;
 }
 
-Result<SchemasLeader::Response> ReadSchemas(const engine::PartitionLog& log, Offset from) {
-  const engine::LogOffsets offsets = log.offsets();
+Result<SchemasLeader::Response> ReadOnce(const engine::PartitionLog& log,
+                                         const engine::LogOffsets& offsets, Offset from) {
   SchemasLeader::Response response;
   if (from < offsets.log_start) {
     LOG_EVERY_T(WARNING, 60) << "schema registry: retention or DeleteRecords has removed the start "
@@ -46,7 +46,7 @@ Result<SchemasLeader::Response> ReadSchemas(const engine::PartitionLog& log, Off
   response.next_offset = next.value();
   response.last_fetched_epoch = log.EpochAt(next - 1).value();
   response.last_stable_offset = offsets.last_stable.value();
-  response.clean_offset = std::min(log.offsets().clean_end, offsets.last_stable).value();
+  response.clean_offset = std::min(offsets.clean_end, offsets.last_stable).value();
   return response;
 }
 
@@ -70,6 +70,16 @@ Status AppendSchemas(const Partition& partition, const SchemasLeader::Request& r
 }
 
 }  // namespace
+
+Result<SchemasLeader::Response> ReadSchemas(const engine::PartitionLog& log, Offset from) {
+  while (true) {
+    const engine::LogOffsets before = log.offsets();
+    Result<SchemasLeader::Response> response = ReadOnce(log, before, from);
+    // Retention and log compaction forget aborted transactions along with their records.
+    const engine::LogOffsets after = log.offsets();
+    if (after.log_start == before.log_start && after.clean_end == before.clean_end) return response;
+  }
+}
 
 PartitionPtr SchemasLeader::LedPartition(const Uuid& topic_id) const {
   PartitionPtr partition = partitions_.Find(topic_, PartitionId(0));

@@ -59,4 +59,7 @@ class SchemasLeader {
   std::vector<Writer> queue_ GUARDED_BY(mutex_);
 };
 
+// The next committed batches of the schemas topic. Blocks.
+Result<SchemasLeader::Response> ReadSchemas(const engine::PartitionLog& log, Offset from);
+
 }  // namespace gneiss::server

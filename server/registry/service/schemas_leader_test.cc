@@ -11,6 +11,7 @@
 #include "server/net/dispatch/broker.h"
 #include "server/registry/service/schema_registry.h"
 #include "server/testing/in_process_broker.h"
+#include "server/testing/memory_partition_log.h"
 
 namespace gneiss::server {
 namespace {
@@ -38,6 +39,24 @@ class SchemasLeaderTest : public ::testing::Test {
   SchemasLeader leader_{"_schemas", node_.broker().partitions(), clock_,
                         [](const ReplicaSet&) { return false; }};
 };
+
+TEST(ReadSchemasTest, AnAbortedRecordThatIsDeletedDuringTheReadIsNotServed) {
+  const auto log =
+      std::make_shared<testing::MemoryPartitionLog>(TopicPartition{"t", PartitionId(0)});
+  const engine::testing::From producer{.producer_id = 7, .transactional = true};
+  log->Put(engine::testing::BatchOf({"aborted"}, producer));
+  log->Put(engine::testing::MarkerOf(records::ControlType::kAbort, producer));
+  log->Put();
+  int calls = 0;
+  log->SetReadHook([&](Offset) {
+    if (++calls == 2)  // the read has its batches
+      log->AdvanceLogStart(Offset(2), [](const Result<Offset>& moved) { EXPECT_TRUE(moved); });
+    return Status();
+  });
+  const auto read = ReadSchemas(*log, Offset(0)).value();
+  EXPECT_EQ(read.batches.size(), 1U);
+  EXPECT_EQ(read.next_offset, 3);
+}
 
 TEST_F(SchemasLeaderTest, AppendsOnlyAtTheLogEnd) {
   EXPECT_TRUE(Append(1, 0));
