@@ -19,6 +19,7 @@ void ColdRead::Perform(ResponseAccount* account) {
       limits.upper_bound < before.high_watermark)
     view = engine::ReadGap(*log, from, limits);
   if (view) lacks_memory = !ChargeView(account, *log, limits.at_least_one_batch, *view);
+  if (view && !view->batches.empty()) end = OffsetBehind(view->batches.back());
 }
 
 struct ColdReads::Job {
@@ -79,8 +80,7 @@ bool ColdReads::ReadNext(Job& job) {
   if (read.view && read.view->bytes > 0) {
     job.bytes += read.view->bytes;
     is_full |= read.view->bytes >= left ||
-               (read.limits.bytes_max == left &&
-                OffsetBehind(read.view->batches.back()) < read.limits.upper_bound);
+               (read.limits.bytes_max == left && read.end < read.limits.upper_bound);
   }
   read.done_at = Clock::System().Now();
   const MutexLock lock(mutex_);
@@ -106,10 +106,19 @@ void ColdReads::RunTurn(const std::shared_ptr<Job>& job, bool is_dropped) {
     thread_time_ += now - began;
     was_dropped_ |= is_dropped;
     has_news_ = true;
+    if (job->next > 0) bytes_per_read_ = job->bytes / job->next;
     if (!goes_on) log_dirs_[job->log_dir] = {.is_slow = now - job->began > job->terms.patience};
     if (!Any(&LogDir::is_awaited)) wake.swap(wake_);
   }
   if (wake) wake();
+}
+
+std::size_t ColdReads::ReadsToFill(std::size_t bytes) const {
+  constexpr std::size_t kSpare = 16;
+  const MutexLock lock(mutex_);
+  if (bytes_per_read_ == 0) return SIZE_MAX;
+  const std::size_t reads = bytes / bytes_per_read_;
+  return reads + (reads / 8) + kSpare;
 }
 
 bool ColdReads::WatchAwaited(std::function<void()> wake) {
@@ -160,6 +169,7 @@ std::optional<ColdRead> ColdReads::Take(const engine::PartitionLog& log, Offset 
     read.view->bytes =
         batches.Truncate(std::max(batches.CountWithin(limits.bytes_max, SIZE_MAX), least));
     if (batches.empty()) AwaitNextJob(read.log_dir);
+    read.end = batches.empty() ? kNoOffset : OffsetBehind(batches.back());
   }
   return std::move(read);
 }

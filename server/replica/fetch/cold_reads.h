@@ -29,6 +29,7 @@ struct ColdRead {
   void Perform(ResponseAccount* account);
 
   Result<engine::ReadView> view{};
+  Offset end = kNoOffset;  // after the last batch of `view`, noted while that is in the CPU's cache
   bool lacks_memory = false;  // for more than `view` has
   std::optional<engine::EpochEnd> epoch_end{};
   TimePoint done_at{};
@@ -51,6 +52,8 @@ class ColdReads : public std::enable_shared_from_this<ColdReads> {
   };
   // Starts jobs for the directories that have none. Returns whether the first read is awaited.
   bool Start(std::vector<ColdRead> reads, const Terms& terms) EXCLUDES(mutex_);
+  // How many reads are worth planning for a job of `bytes`, by the sizes of the last job's.
+  std::size_t ReadsToFill(std::size_t bytes) const EXCLUDES(mutex_);
   // False if the awaited jobs have ended. Otherwise `wake` runs when they have.
   bool WatchAwaited(std::function<void()> wake) EXCLUDES(mutex_);
   void StopAwaiting() EXCLUDES(mutex_);
@@ -88,6 +91,7 @@ class ColdReads : public std::enable_shared_from_this<ColdReads> {
   Results results_ GUARDED_BY(mutex_);
   std::function<void()> wake_ GUARDED_BY(mutex_);
   TimePoint::duration thread_time_ GUARDED_BY(mutex_){};
+  std::size_t bytes_per_read_ GUARDED_BY(mutex_) = 0;
   bool has_news_ GUARDED_BY(mutex_) = false;
   bool was_dropped_ GUARDED_BY(mutex_) = false;
   bool has_expiry_ GUARDED_BY(mutex_) = false;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/replica/fetch/cold_reads.h"
 
+#include <algorithm>
 #include <array>
 #include <deque>
 #include <memory>
@@ -91,6 +92,24 @@ TEST_F(ColdReadsTest, AResultIsShortenedToTheLaterFetchsLimit) {
   const engine::ReadView view = Fetch()[0].view;
   ASSERT_EQ(view.batches.size(), 1U);
   EXPECT_EQ(view.bytes, view.batches.front().size());
+}
+
+TEST_F(ColdReadsTest, EachDirectoryGetsAboutTheReadsThatFillTheResponse) {
+  const std::size_t bytes_each = Fetch()[1].view.bytes;
+  std::vector<FetchItem> items;
+  for (int i = 0; i < 200; ++i) {
+    auto partition = std::make_shared<Partition>();
+    partition->log = std::make_shared<LogInDirectory>(i / 100);
+    items.push_back({targets_.data(), partition});
+  }
+  FetchPass pass(items, {.bytes_max = 8 * bytes_each});
+  pass.TakeFrom(reads_.get());
+  const std::vector<ColdRead> reads = pass.Missing();
+  for (const int log_dir : {0, 1}) {
+    const auto planned = std::ranges::count(reads, log_dir, &ColdRead::log_dir);
+    EXPECT_GE(planned, 8);
+    EXPECT_LT(planned, 32);
+  }
 }
 
 TEST_F(ColdReadsTest, AResultIsNotServedAfterASeek) {

@@ -289,8 +289,14 @@ ColdRead FetchPass::PlanRead(const FetchItem& item, const engine::LogOffsets& of
 std::vector<ColdRead> FetchPass::Missing() const {
   std::vector<ColdRead> reads;
   std::map<int, std::size_t> by_log_dir;
+  const std::size_t most =
+      cold_ == nullptr ? views_max_ : std::min(views_max_, cold_->ReadsToFill(bytes_left()));
+  reads.reserve(std::min(most, items_.size() - next_));
   for (const FetchItem& item : items_.subspan(next_)) {
     if (item.error != ErrorCode::kNone) continue;
+    const int log_dir = item.partition->log->log_dir_index();
+    std::size_t& planned = by_log_dir[log_dir];
+    if (planned == most) continue;
     ColdRead read = PlanRead(item, OffsetsOf(item));
     const bool needs_epoch = !item.may_be_ahead &&
                              item.target->last_fetched_epoch >= LeaderEpoch(0) &&
@@ -302,8 +308,9 @@ std::vector<ColdRead> FetchPass::Missing() const {
     const bool has_records = read.from < read.limits.upper_bound && !is_throttled &&
                              item.preferred_replica < BrokerId(0);
     if (!reads.empty() && !needs_epoch && !has_records) continue;
-    read.log_dir = read.log->log_dir_index();
-    if (by_log_dir[read.log_dir]++ < views_max_) reads.push_back(std::move(read));
+    read.log_dir = log_dir;
+    reads.push_back(std::move(read));
+    ++planned;
   }
   return reads;
 }
@@ -374,12 +381,12 @@ FetchPass::Outcome FetchPass::ReadBatches(const FetchItem& item, const engine::L
       return Outcome::kRead;
     }
     answer.aborted = std::move(*aborted);
+    result.end = OffsetBehind(batches.back());
   }
   if (HasChangedUnderRead(item, result.before, lists_aborted)) return Outcome::kOutdated;
   bytes_ += answer.view.bytes;
   if (!batches.empty()) ++views_;
-  const bool has_more =
-      batches.empty() ? !read.at_least_one_batch : OffsetBehind(batches.back()) < read.upper_bound;
+  const bool has_more = batches.empty() ? !read.at_least_one_batch : result.end < read.upper_bound;
   answer.readable_bytes = has_more ? std::max(answer.view.bytes, wanted) : answer.view.bytes;
   // Kafka fills the rest with a part of the next batch. Looking for a batch that fits instead would
   // cost a read of every other partition.
