@@ -128,9 +128,8 @@ class DirectRead {
     if (tables == nullptr) return false;
     auto listed = std::ranges::lower_bound(*tables, next_, {}, &TableList::Table::last_key);
     for (; listed != tables->end() && !is_done_; ++listed) {
-      const auto table =
-          TableMappings::OfProcess().Get(family_->file_system(), family_->db().GetName(),
-                                         listed->number, family_->tables().last_mapped());
+      const auto table = TableMappings::OfProcess().Get(
+          family_->file_system(), family_->db().GetName(), listed->number, *listed->hint);
       if (!table || table->mapping->size() != listed->bytes) return false;
       if (uses_index_) {
         if (!ReadByIndex(*table, listed->last_key + 1)) return false;

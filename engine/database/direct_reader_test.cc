@@ -268,5 +268,20 @@ TEST_F(DirectReaderTest, TableMappingsKeepTheirLimits) {
   }
 }
 
+TEST_F(DirectReaderTest, AHintServesItsTableUntilThatIsForgotten) {
+  Append({"one"});
+  TakeOver();
+  const testing::TempDir copies;
+  std::filesystem::copy_file(TablePath(), copies / "000001.sst");
+  TableMappings mappings({.tables = 2, .bytes = SIZE_MAX});
+  TableMappings::Hint hint;
+  const auto first = mappings.Get(*file_system_, copies.path(), 1, hint);
+  ASSERT_TRUE(first);
+  EXPECT_EQ(mappings.Get(*file_system_, copies.path(), 1, hint).value().mapping, first->mapping);
+  std::filesystem::remove(copies / "000001.sst");
+  mappings.Forget(*file_system_, 1);
+  EXPECT_FALSE(mappings.Get(*file_system_, copies.path(), 1, hint));
+}
+
 }  // namespace
 }  // namespace gneiss::engine

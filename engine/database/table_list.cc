@@ -50,7 +50,14 @@ std::shared_ptr<const TableList::Tables> ListDisjointTables(rocksdb::DB& db,
   std::ranges::sort(tables, {}, &TableList::Table::first_key);
   const auto overlap = [](const auto& a, const auto& b) { return a.last_key >= b.first_key; };
   if (std::ranges::adjacent_find(tables, overlap) != tables.end()) return nullptr;
-  return std::make_shared<const TableList::Tables>(std::move(tables));
+  struct WithHints {
+    TableList::Tables tables;
+    std::vector<TableMappings::Hint> hints;
+  };
+  std::vector<TableMappings::Hint> hints(tables.size());
+  for (std::size_t i = 0; i < tables.size(); ++i) tables[i].hint = &hints[i];
+  const auto both = std::make_shared<WithHints>(WithHints{std::move(tables), std::move(hints)});
+  return {both, &both->tables};
 }
 
 }  // namespace

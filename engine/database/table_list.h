@@ -22,6 +22,7 @@ class TableList {
     Offset last_key;
     std::uint64_t number = 0;
     std::uint64_t bytes = 0;
+    TableMappings::Hint* hint = nullptr;  // lives as long as a list from Current
   };
   using Tables = std::vector<Table>;
 
@@ -29,10 +30,8 @@ class TableList {
   // RocksDB knows which entries count then.
   std::shared_ptr<const Tables> Current(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family) const
       EXCLUDES(mutex_);
-  TableMappings::Hint& last_mapped() const { return last_mapped_; }
 
  private:
-  mutable TableMappings::Hint last_mapped_;
   mutable Mutex mutex_;
   mutable std::uint64_t super_version_ GUARDED_BY(mutex_) = 0;  // they count from 1
   mutable std::shared_ptr<const Tables> tables_ GUARDED_BY(mutex_);

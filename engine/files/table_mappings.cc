@@ -78,14 +78,13 @@ std::optional<TableMappings::Table> TableMappings::Get(rocksdb::FileSystem& file
                                                        const std::string& directory,
                                                        std::uint64_t number, Hint& hint) {
   const std::uint64_t evictions = evictions_;
-  if (const MutexLock lock(hint.mutex_); hint.number_ == number && hint.evictions_ == evictions) {
+  if (const MutexLock lock(hint.mutex_); hint.evictions_ == evictions) {
     Table known{.mapping = hint.mapping_.lock(), .index = hint.index_};
     if (known.mapping != nullptr && !known.mapping->lost()) return known;
   }
   std::optional<Table> table = Get(files, directory, number);
   if (!table) return table;
   const MutexLock lock(hint.mutex_);
-  hint.number_ = number;
   hint.evictions_ = evictions;
   hint.mapping_ = table->mapping;
   hint.index_ = table->index;

@@ -32,12 +32,11 @@ class TableMappings {
     sst::BlockHandle index;
   };
 
-  // The table that a partition has read last, so that most reads do not take the shared mutex.
+  // Remembers the mapping of one table, so that most reads do not take the shared mutex.
   class Hint {
     friend class TableMappings;
 
     Mutex mutex_;
-    std::uint64_t number_ GUARDED_BY(mutex_) = 0;
     std::uint64_t evictions_ GUARDED_BY(mutex_) = 0;
     std::weak_ptr<const FileMapping> mapping_ GUARDED_BY(mutex_);
     sst::BlockHandle index_ GUARDED_BY(mutex_);
@@ -50,7 +49,7 @@ class TableMappings {
   // Nothing if the file cannot be opened, its footer is damaged, or it has lost pages. May block.
   std::optional<Table> Get(rocksdb::FileSystem& files, const std::string& directory,
                            std::uint64_t number) EXCLUDES(mutex_);
-  // REQUIRES: `hint` is always used with the same `files`.
+  // REQUIRES: `hint` is always used with the same `files` and `number`.
   std::optional<Table> Get(rocksdb::FileSystem& files, const std::string& directory,
                            std::uint64_t number, Hint& hint) EXCLUDES(mutex_);
   // To be called after a file was deleted: a mapping would keep its disk space.
