@@ -106,7 +106,8 @@ void ColdReads::RunTurn(const std::shared_ptr<Job>& job, bool is_dropped) {
     thread_time_ += now - began;
     was_dropped_ |= is_dropped;
     has_news_ = true;
-    if (job->next > 0) bytes_per_read_ = job->bytes / job->next;
+    // A job that goes on may be running on another thread by now.
+    if (!goes_on && job->next > 0) bytes_per_read_ = job->bytes / job->next;
     if (!goes_on) log_dirs_[job->log_dir] = {.is_slow = now - job->began > job->terms.patience};
     if (!Any(&LogDir::is_awaited)) wake.swap(wake_);
   }
