@@ -21,6 +21,7 @@ gneiss_test(replication_test
     fetched_batches_test.cc
     follower_state_test.cc
     link_session_test.cc
+    log_dir_speeds_test.cc
   DEPS gneiss_server_testing)
 
 gneiss_test(leader_test

@@ -142,7 +142,7 @@ void ReplicaFetcher::TakeInWork(const LinkMailbox::Ticket& ticket, Status status
   for (auto& [dir, writes] : suspended_) writes.erase(ticket.number);
   std::erase_if(suspended_, [](const auto& dir) { return dir.second.empty(); });
   if (slot == nullptr) return;
-  was_slow_[slot->partition->log->log_dir_index()] = at - slot->work_began > kShortWait;
+  speeds_.NoteWrite(slot->partition->log->log_dir_index(), at - slot->work_began);
   CHECK_GT(writing_, 0U);
   --writing_;
   if (slot->round == round_) --awaited_;
@@ -418,7 +418,7 @@ void ReplicaFetcher::Perform(const PartitionKey& key, Slot& slot, LogWork work) 
   if (work.kind != LogWork::Kind::kNone) {
     ++writing_;
     slot.round.reset();
-    if (!WouldDelayOthers(slot.partition->log->log_dir_index())) {
+    if (!speeds_.WouldDelayOthers(slot.partition->log->log_dir_index())) {
       ++awaited_;
       slot.round = round_;
     }
@@ -464,13 +464,6 @@ void ReplicaFetcher::StartWork(const LinkMailbox::Ticket& ticket, const Slot& sl
     mailbox->TellWorked(ticket, std::move(status));
   };
   StartLogWork(std::move(work), *slot.partition->log, slot.state.epoch(), std::move(done));
-}
-
-// Whether the next round should not wait for that directory, since another is faster.
-bool ReplicaFetcher::WouldDelayOthers(int log_dir) const {
-  const auto own = was_slow_.find(log_dir);
-  return own != was_slow_.end() && own->second &&
-         std::ranges::any_of(was_slow_, [](const auto& other) { return !other.second; });
 }
 
 bool ReplicaFetcher::RefusesTruncation(const Slot& slot, const LogWork& work) const {

@@ -27,6 +27,7 @@
 #include "server/replica/replication/leader_calls.h"
 #include "server/replica/replication/link_mailbox.h"
 #include "server/replica/replication/link_session.h"
+#include "server/replica/replication/log_dir_speeds.h"
 
 namespace gneiss::server {
 
@@ -130,7 +131,6 @@ class ReplicaFetcher {
   void Perform(const PartitionKey& key, Slot& slot, LogWork work);
   bool ReadColdProducers(const LinkMailbox::Ticket& ticket, const Slot& slot, const LogWork& work);
   void StartWork(const LinkMailbox::Ticket& ticket, const Slot& slot, LogWork work);
-  bool WouldDelayOthers(int log_dir) const;
   bool RefusesTruncation(const Slot& slot, const LogWork& work) const;
   void ReportCut(const Slot& slot, const LogWork& work);
   // Sees to it that the partition is asked for again, or why not.
@@ -168,7 +168,7 @@ class ReplicaFetcher {
   // written.
   std::map<int, std::set<std::uint64_t>> suspended_;
   TimePoint check_slow_at_;
-  std::map<int, bool> was_slow_;  // the last write of each log directory
+  LogDirSpeeds speeds_;
 
   std::thread thread_;
 };
