@@ -78,6 +78,22 @@ class CacheTest(UpstreamCase):
         )
         self.assertEqual(local.values(self.topic), [b"new", b"newer"])
 
+    def test_each_of_many_partitions_is_copied_once_it_is_read(self) -> None:
+        partitions = range(150)  # more than the mirror has shards
+        self.create_upstream(len(partitions))
+        for partition in partitions:
+            self.assertEqual(self.upstream.produce(self.topic, batch([b"x"]), partition), (0, 0))
+        local = self.start("cache")
+        self.await_mode(local, "cache")
+
+        def copied_after_fetch(read: range) -> list[int]:
+            wanted = [{"Partition": partition, "PartitionMaxBytes": 1000} for partition in read]
+            local.call("Fetch", 11, Topics=[{"Topic": self.topic, "Partitions": wanted}])
+            return [index for index in partitions if local.offset(self.topic, index) == 1]
+
+        self.await_equal(lambda: copied_after_fetch(partitions[::3]), list(partitions[::3]))
+        self.await_equal(lambda: copied_after_fetch(partitions), list(partitions))
+
     def test_read_only(self) -> None:
         self.create_upstream()
         local = self.start("cache", {"upstream.read.only": "true"})
