@@ -616,15 +616,7 @@ TEST_F(LogCleanerTest, RetentionBytesGoesByWhatACleanHasLeft) {
   put_large("a");
   Flush();
   ASSERT_GT(log_->size_bytes(), 5 * 600'000);
-  HookedClock clock;
-  Throttle throttle(1e18, clock);
-  clock.hook = [&] {
-    if (Batches().front() != "0-0") throttle.Stop();
-  };
-  const auto view = rocks_log().cleaning_view();
-  const auto range =
-      FindCleanable(view.family, view.config, view.offsets, view.first_dirty, clock_.WallMs());
-  EXPECT_FALSE(LogCleaner(1 << 20, throttle, clock_).Clean(rocks_log(), *range).has_value());
+  CleanFirstPiece();
   ASSERT_EQ(Batches().front(), "1-1") << "the first piece was done";
   EXPECT_LT(log_->size_bytes(), 4 * 610'000);
   config_.retention_bytes = 4 * 600'000;
