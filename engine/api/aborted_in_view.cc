@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/api/aborted_in_view.h"
 
+#include <algorithm>
 #include <cstddef>
 
 #include "protocol/records/record_batch.h"
@@ -61,6 +62,14 @@ Result<std::vector<AbortedTransaction>> AbortedInView(const PartitionLog& log, O
     if (is_needed) needed.push_back(txn);
   }
   return needed;
+}
+
+bool WereRecordsRemoved(Offset from, const LogOffsets& before, const LogOffsets& after) {
+  const auto has_moved = [&](Offset LogOffsets::* bound) {
+    return before.*bound != after.*bound && std::max(before.*bound, after.*bound) > from;
+  };
+  return has_moved(&LogOffsets::log_start) || has_moved(&LogOffsets::local_start) ||
+         has_moved(&LogOffsets::clean_end);
 }
 
 }  // namespace gneiss::engine

@@ -19,4 +19,9 @@ namespace gneiss::engine {
 Result<std::vector<AbortedTransaction>> AbortedInView(const PartitionLog& log, Offset from,
                                                       ReadView& view);
 
+// Whether retention, tiering or log compaction may have removed local records at or after `from`
+// between the two moments. The log forgets aborted transactions with their records, so a read in
+// between may have taken those for committed.
+bool WereRecordsRemoved(Offset from, const LogOffsets& before, const LogOffsets& after);
+
 }  // namespace gneiss::engine

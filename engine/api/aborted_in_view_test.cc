@@ -120,5 +120,17 @@ TEST_F(AbortedInViewTest, APageThatReadsAsZerosIsAnError) {
   EXPECT_FALSE(AbortedInView(*log_, Offset(0), view).has_value());
 }
 
+TEST(WereRecordsRemovedTest, OnlyABoundThatMovesAboveTheReadCounts) {
+  const LogOffsets before{Offset(0), Offset(9), Offset(9), Offset(9)};
+  for (const auto bound :
+       {&LogOffsets::log_start, &LogOffsets::local_start, &LogOffsets::clean_end}) {
+    LogOffsets after = before;
+    after.*bound = Offset(5);
+    EXPECT_TRUE(WereRecordsRemoved(Offset(4), before, after));
+    EXPECT_FALSE(WereRecordsRemoved(Offset(5), before, after));
+    EXPECT_FALSE(WereRecordsRemoved(Offset(4), after, after));
+  }
+}
+
 }  // namespace
 }  // namespace gneiss::engine

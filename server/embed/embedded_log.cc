@@ -109,9 +109,7 @@ class EmbeddedLog final : public embed::Log {
         const engine::LogOffsets before = log.offsets();
         const engine::ReadLimits limits{.bytes_max = max_bytes, .upper_bound = before.last_stable};
         GNEISS_ASSIGN_OR_RETURN(auto read, ReadCommitted(log, Offset(offset), limits));
-        // Retention and log compaction forget aborted transactions along with their records.
-        const engine::LogOffsets after = log.offsets();
-        if (after.log_start > Offset(offset) || after.clean_end != before.clean_end) continue;
+        if (engine::WereRecordsRemoved(Offset(offset), before, log.offsets())) continue;
         *result = std::move(read);
         return {};
       }

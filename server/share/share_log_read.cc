@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "engine/api/aborted_in_view.h"
 #include "protocol/records/aborted_filter.h"
 #include "protocol/records/record_batch.h"
 #include "protocol/records/record_iterator.h"
@@ -54,7 +55,7 @@ Result<HashedKeys> HashKeys(const ShareLogRead& read, std::int64_t from) {
 Result<ShareLogRead> ReadForShareFetch(const engine::PartitionLog& log, const ShareReadRange& range,
                                        std::size_t bytes_max, engine::ReadTier tier,
                                        std::size_t memory_max) {
-  const Offset clean_end = log.offsets().clean_end;
+  const engine::LogOffsets before = log.offsets();
   engine::ReadLimits bounds{.bytes_max = bytes_max,
                             .upper_bound = range.wanted_end,
                             .tier = tier,
@@ -76,8 +77,7 @@ Result<ShareLogRead> ReadForShareFetch(const engine::PartitionLog& log, const Sh
     read.batches.push_back({header.base_offset.value(), header.last_offset().value(), is_skipped});
   }
   if (!range.read_committed || read.view.aborted) return read;
-  const engine::LogOffsets after = log.offsets();
-  if (after.local_start > range.from || after.clean_end != clean_end) {
+  if (engine::WereRecordsRemoved(range.from, before, log.offsets())) {
     return Fail(Errc::kOutOfRange, "aborted transactions were removed during the read");
   }
   return read;

@@ -6,6 +6,7 @@
 
 #include <glog/logging.h>
 
+#include "engine/api/aborted_in_view.h"
 #include "server/coordinator/runtime/coordinator_log.h"
 #include "server/replica/replication/replica_set.h"
 
@@ -75,9 +76,7 @@ Result<SchemasLeader::Response> ReadSchemas(const engine::PartitionLog& log, Off
   while (true) {
     const engine::LogOffsets before = log.offsets();
     Result<SchemasLeader::Response> response = ReadOnce(log, before, from);
-    // Retention and log compaction forget aborted transactions along with their records.
-    const engine::LogOffsets after = log.offsets();
-    if (after.log_start == before.log_start && after.clean_end == before.clean_end) return response;
+    if (!engine::WereRecordsRemoved(from, before, log.offsets())) return response;
   }
 }
 

@@ -35,13 +35,11 @@ bool MayComeFromNewerLeader(const FetchItem& item, Offset log_end) {
 
 // A read may stall for long. Records that were deleted meanwhile look like a gap. After a
 // truncation the view may have other records than the checked ones, or lack its abort markers.
-// Aborted transactions are forgotten with their records, which would then pass for committed.
 bool HasChangedUnderRead(const FetchItem& item, const engine::LogOffsets& before,
                          bool lists_aborted) {
   const engine::LogOffsets now = item.partition->log->offsets();
   if (now.reloads != before.reloads || now.log_start > item.target->fetch_offset) return true;
-  return lists_aborted &&
-         (now.local_start > item.target->fetch_offset || now.clean_end != before.clean_end);
+  return lists_aborted && engine::WereRecordsRemoved(item.target->fetch_offset, before, now);
 }
 
 // Whether a follower has only records that this log has deleted, together with their leader epoch.

@@ -145,12 +145,11 @@ class BatchMerger {
 }  // namespace
 
 Result<ForwardBatch> ReadForwardBatch(const engine::PartitionLog& log, const ForwardRead& read) {
-  const Offset clean_end = log.offsets().clean_end;
+  const engine::LogOffsets before = log.offsets();
   BatchMerger merger(read);
   while (!merger.is_done()) GNEISS_RETURN_IF_ERROR(merger.AddFrom(log));
-  // Aborted transactions are forgotten when their records are removed.
-  const engine::LogOffsets after = log.offsets();
-  if (after.log_start > read.from || after.clean_end > std::max(clean_end, read.from)) {
+  if (before.log_start > read.from ||
+      engine::WereRecordsRemoved(read.from, before, log.offsets())) {
     return Fail(Errc::kOutOfRange, "records were removed during the read");
   }
   return merger.Finish();
