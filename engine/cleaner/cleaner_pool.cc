@@ -9,6 +9,7 @@
 #include "engine/base/rocks_status.h"
 #include "engine/database/flush.h"
 #include "engine/rocks/rocks_options.h"
+#include "protocol/base/thread_name.h"
 
 namespace gneiss::engine {
 
@@ -48,6 +49,7 @@ CleanerOptions CleanerPool::options() const {
 }
 
 void CleanerPool::Run(int index) {
+  NameThisThread("log-cleaner-" + std::to_string(index));
   while (!throttle_.stopped()) {
     const bool wanted = index < options().threads;
     if (!wanted || !CleanDirtiest()) throttle_.Pause(options().backoff);

@@ -12,6 +12,7 @@
 
 #include "engine/base/fault_point.h"
 #include "engine/housekeeping/file_compressor.h"
+#include "protocol/base/thread_name.h"
 
 // One round over all partitions:
 //
@@ -74,6 +75,7 @@ HousekeepingStats Housekeeper::stats() const {
 }
 
 void Housekeeper::Run() {
+  NameThisThread("housekeeper");
   using Steady = std::chrono::steady_clock;
   auto next_round = Steady::now() + std::min(options_.check_interval, kFirstRoundMax);
   auto next_tending = Steady::now() + kTendInterval;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "engine/base/rocks_status.h"
+#include "protocol/base/thread_name.h"
 
 namespace gneiss::engine {
 
@@ -115,6 +116,7 @@ Status LogEndWriter::RecordNow(bool are_synced) {
 }
 
 void LogEndWriter::Run() {
+  NameThisThread("log-end-writer");
   while (true) {
     {
       MutexLock lock(mutex_);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "engine/base/fault_point.h"
+#include "protocol/base/thread_name.h"
 
 // One move:
 //
@@ -160,6 +161,7 @@ MoveStats PartitionMover::stats() const {
 // ---- Work ----
 
 void PartitionMover::Run() {
+  NameThisThread("partition-mover");
   while (const std::shared_ptr<Move> move = TakeNext()) Settle(move, Advance(*move));
 }
 

@@ -13,6 +13,7 @@
 #include "engine/base/rocks_status.h"
 #include "engine/store/segment_indexer.h"
 #include "protocol/base/disk_wait.h"
+#include "protocol/base/thread_name.h"
 
 // One turn of the thread:
 //
@@ -248,6 +249,7 @@ std::uint64_t Committer::NanosecondsSince(TimePoint since) const {
 }
 
 void Committer::Run() {
+  NameThisThread("committer");
   std::vector<Commit> group;
   while (true) {
     switch (WaitForTask(group)) {

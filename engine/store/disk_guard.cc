@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "engine/format/format.h"
+#include "protocol/base/thread_name.h"
 
 namespace gneiss::engine {
 namespace {
@@ -72,6 +73,7 @@ void DiskGuard::FoundFull() {
 }
 
 void DiskGuard::Run() {
+  NameThisThread("disk-guard");
   while (true) {
     bool found_full = false;
     {

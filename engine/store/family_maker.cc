@@ -9,6 +9,7 @@
 
 #include "engine/base/fault_point.h"
 #include "engine/base/rocks_status.h"
+#include "protocol/base/thread_name.h"
 
 namespace gneiss::engine {
 namespace {
@@ -82,6 +83,7 @@ void FamilyMaker::Stop() {
 }
 
 void FamilyMaker::Run() {
+  NameThisThread("family-maker");
   while (true) {
     std::vector<Request> requests;
     {

@@ -20,6 +20,7 @@
 #include "engine/rocks/rocks_options.h"
 #include "engine/store/segment_indexer.h"
 #include "protocol/base/process_memory.h"
+#include "protocol/base/thread_name.h"
 
 namespace gneiss::engine {
 namespace {
@@ -156,6 +157,7 @@ void SegmentSealer::RunIndexer() {
 }
 
 void SegmentSealer::Run() {
+  NameThisThread("segment-sealer");
   using Steady = std::chrono::steady_clock;
   auto next_look = Steady::now() + options_.look_interval;
   while (true) {

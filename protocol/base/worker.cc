@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "protocol/base/worker.h"
 
-#include <pthread.h>
-
 #include <algorithm>
 #include <system_error>
 #include <utility>
 
+#include "protocol/base/thread_name.h"
+
 namespace gneiss {
 namespace {
-
-constexpr std::size_t kThreadNameBytesMax = 15;
 
 TimePoint DeadlineAfter(Worker::Duration time) {
   const TimePoint now = TimePoint::clock::now();
@@ -68,7 +66,7 @@ void Worker::Enqueue(Task&& task) {
 }
 
 void Worker::Run(Threads::iterator self) {
-  ::pthread_setname_np(::pthread_self(), name_.substr(0, kThreadNameBytesMax).c_str());
+  NameThisThread(name_);
   mutex_.lock();
   while (Task task = TakeTask()) {
     ++busy_;

@@ -10,12 +10,12 @@
 #include <utility>
 
 #include <poll.h>
-#include <pthread.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
 #include "protocol/base/backoff.h"
 #include "protocol/base/mutex.h"
+#include "protocol/base/thread_name.h"
 #include "protocol/error_codes.h"
 #include "protocol/messages/gneiss/raft_exchange.h"
 
@@ -72,7 +72,7 @@ class RaftLinks::Link {
 
  private:
   void Run() EXCLUDES(mutex_) {
-    ::pthread_setname_np(::pthread_self(), "raft-link");
+    NameThisThread("raft-link");
     while (!is_stopping_) {
       Connect();
       const MutexLock lock(mutex_);

@@ -10,6 +10,7 @@
 #include "engine/api/commit_burst.h"
 #include "engine/api/producer_list.h"
 #include "protocol/base/process_memory.h"
+#include "protocol/base/thread_name.h"
 #include "protocol/error_codes.h"
 #include "protocol/messages/gneiss/fetch_write_batches.h"
 #include "protocol/records/record_batch.h"
@@ -74,6 +75,7 @@ void ReplicaFetcher::LetGo(const PartitionKey& key, std::shared_ptr<FollowProgre
 void ReplicaFetcher::BeginStop() { mailbox_->TellStop(); }
 
 void ReplicaFetcher::Run() {
+  NameThisThread("fetcher-" + std::to_string(options_.leader.value()));
   while (Gather()) {
     if (!Connect()) continue;
     if (!without_ends_.empty()) AskForEnds();
