@@ -4,7 +4,7 @@ target_link_libraries(broker_bench PRIVATE gflags rdkafka)
 
 add_executable(raw_load
   raw_load/connection.cc raw_load/main.cc raw_load/produce_requests.cc raw_load/producers.cc
-  raw_load/readers.cc raw_load/run.cc raw_load/topic.cc raw_load/transactions.cc)
+  raw_load/queries.cc raw_load/readers.cc raw_load/run.cc raw_load/topic.cc raw_load/transactions.cc)
 target_link_libraries(raw_load PRIVATE gneiss_frame gneiss_messages gneiss_records gflags OpenSSL::SSL)
 
 add_executable(micro_records micro_records.cc)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Three combined nodes of one kind with default settings, for quorum.py."""
+"""Three combined nodes of one kind with default settings, for quorum.py and steady.py."""
 
 import contextlib
 import dataclasses

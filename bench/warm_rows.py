@@ -13,7 +13,7 @@ from deployments import Cluster, Deployment, SingleBroker
 from table import KAFKA, Goal
 
 MB_PER_S, REQUESTS_PER_S, CPU, P99 = "MB/s", "requests/s", "CPU-s/GB", "p99 ms"
-P50 = "p50 ms"
+P50, CPU_PER_REQUEST = "p50 ms", "CPU-µs/request"
 TOPIC, LIVE_TOPIC = "bench", "bench-live"
 
 Flags = dict[str, object]  # of raw_load
@@ -58,7 +58,7 @@ class Row(abc.ABC):
             return []
         return [
             Goal(self.figure(self.units[0]), KAFKA, least=self.goal[0]),
-            Goal(self.figure(CPU), KAFKA, most=self.goal[1]),
+            Goal(self.figure(self.units[1]), KAFKA, most=self.goal[1]),
         ]
 
     def _megabytes(self, on: Deployment) -> int:
@@ -185,6 +185,18 @@ class Tail(Row):
         return 1 / figures[CPU]
 
 
+class Queries(Row):
+    """Requests without records."""
+
+    def run(self, on: Deployment) -> Figures:
+        with on.measured():
+            ran = on.load(topic=TOPIC, seconds=on.flags.seconds, **self.produce)
+        return {
+            REQUESTS_PER_S: ran["requests_per_s"],
+            CPU_PER_REQUEST: on.usage.cpu_seconds * 1e6 / ran["requests"],
+        }
+
+
 class CatchUp(Row):
     """From the reassignment that adds an empty replica until it is in the ISR."""
 
@@ -277,6 +289,29 @@ ROWS: dict[str, Row] = {
         volume=0.25,
         goal=(1.7, 0.45),
     ),
+    **{
+        f"produce-{codec}": BulkProduce(
+            f"produce 6 batches of 200 JSON events a request, {codec}",
+            24,
+            MEDIUM | {"records": 200, "codec": codec},
+            goal=(ratio, 1 / ratio),
+        )
+        for codec, ratio in {"gzip": 2, "lz4": 2.2, "zstd": 2, "snappy": 2.2}.items()
+    },
+    **{
+        workload.replace("_", "-"): Queries(
+            f"{apis} of {partitions} partitions, 50 connections",
+            partitions,
+            {"workload": workload, "connections": 50},
+            units=(REQUESTS_PER_S, CPU_PER_REQUEST),
+            goal=(2, 0.5),
+        )
+        for workload, apis, partitions in (
+            ("group_offsets", "OffsetCommit and OffsetFetch", 8),
+            ("metadata", "Metadata", 200),
+            ("list_offsets", "ListOffsets", 200),
+        )
+    },
     "fsync-medium": SyncedProduce(
         "fsync 6 batches of 16 KB a request, 24 partitions", 24, MEDIUM, units=(MB_PER_S, CPU, P99)
     ),

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -61,6 +63,16 @@ class Connection {
   template <class Response>
   Response Receive() {
     wire::Reader body = ReceiveBody();
+    return ValueOf(Response::Decode(body, Response::kFirstFlexible));
+  }
+
+  // For a request that is repeated. Null, without decoding, if the response equals the `last` one.
+  template <class Response>
+  std::optional<Response> ReceiveIfChanged(std::string& last) {
+    wire::Reader body = ReceiveBody();
+    const std::string_view frame = AsText(std::span(buffer_).first(consumed_));
+    if (frame == last) return std::nullopt;
+    last = frame;
     return ValueOf(Response::Decode(body, Response::kFirstFlexible));
   }
 

@@ -8,6 +8,8 @@
 //   replay        one reader reads the topic once, while each connection produces to
 //                 --producer_topic at --rate; the reader's rate and the producers' latency
 //   tail          each connection reads what one producer appends at --rate; end-to-end latency
+//   steady        each connection produces to random partitions at --rate
+//   metadata, list_offsets, group_offsets: these requests, as fast as the broker responds
 
 #include <gflags/gflags.h>
 
@@ -15,12 +17,15 @@
 #include <vector>
 
 #include "bench/raw_load/producers.h"
+#include "bench/raw_load/queries.h"
 #include "bench/raw_load/readers.h"
 #include "bench/raw_load/transactions.h"
 
 DEFINE_string(bootstrap, "", "host:port of a broker");
 DEFINE_string(ca_file, "", "use TLS, and trust the certificates in this PEM file");
-DEFINE_string(workload, "produce", "create, produce, transactions, fetch, replay or tail");
+DEFINE_string(workload, "produce",
+              "create, produce, transactions, fetch, replay, tail, steady, metadata, list_offsets "
+              "or group_offsets");
 DEFINE_string(topic, "bench", "the topic");
 DEFINE_string(producer_topic, "bench-live", "replay: the topic of the producers");
 DEFINE_int32(partitions, 6, "partitions of a new topic");
@@ -32,7 +37,9 @@ DEFINE_uint32(in_flight, 1, "produce: requests in flight per connection");
 DEFINE_uint32(batches, 1, "batches per Produce request, each for another partition");
 DEFINE_uint32(records, 1, "records per batch");
 DEFINE_uint32(record_bytes, 1000, "bytes of a record's value");
-DEFINE_uint32(rate, 500, "requests per second of a paced producer");
+DEFINE_string(codec, "none", "produce: gzip, snappy, lz4 or zstd, with JSON events as values");
+DEFINE_double(skew, 1, "steady: 1 is uniform; with 3, an eighth of the partitions gets half");
+DEFINE_double(rate, 500, "requests per second of a paced producer");
 DEFINE_int32(partition_max_bytes, 1 << 20, "max.partition.fetch.bytes");
 DEFINE_int32(max_bytes, 50 << 20, "fetch.max.bytes");
 DEFINE_bool(read_committed, false, "fetch with isolation.level=read_committed");
@@ -40,7 +47,14 @@ DEFINE_bool(read_committed, false, "fetch with isolation.level=read_committed");
 namespace gneiss::bench {
 namespace {
 
-RequestShape Shape() { return {FLAGS_batches, FLAGS_records, FLAGS_record_bytes}; }
+RequestShape Shape() {
+  for (int number = 0; number < records::kCodecCount; ++number) {
+    const auto codec = static_cast<records::Codec>(number);
+    if (ToString(codec) == FLAGS_codec)
+      return {FLAGS_batches, FLAGS_records, FLAGS_record_bytes, codec};
+  }
+  Abort("unknown --codec " + FLAGS_codec);
+}
 
 FetchOptions Fetching() {
   return {FLAGS_partition_max_bytes, FLAGS_max_bytes, FLAGS_read_committed};
@@ -86,6 +100,16 @@ std::vector<Run::Task> TasksFor(const Leader& leader) {
       producer(run);
       return Totals{};  // only what is delivered counts
     });
+  } else if (FLAGS_workload == "steady") {
+    for (unsigned seed = 0; seed < FLAGS_connections; ++seed)
+      tasks.push_back(
+          PacedProducer(leader, Shape(), FLAGS_rate, RandomPartitions{seed, FLAGS_skew}));
+  } else if (FLAGS_workload == "metadata") {
+    tasks.push_back(MetadataQueries(leader, FLAGS_connections));
+  } else if (FLAGS_workload == "list_offsets") {
+    tasks.push_back(ListOffsetsQueries(leader, FLAGS_connections));
+  } else if (FLAGS_workload == "group_offsets") {
+    tasks.push_back(GroupOffsetQueries(leader, FLAGS_connections));
   } else if (FLAGS_workload != "create") {
     Abort("unknown --workload " + FLAGS_workload);
   }
@@ -95,10 +119,12 @@ std::vector<Run::Task> TasksFor(const Leader& leader) {
 void CheckFlags() {
   if (!FLAGS_bootstrap.contains(':')) Abort("--bootstrap must be host:port");
   if (FLAGS_record_bytes < kDueTimeBytes) Abort("--record_bytes must be at least 8");
-  for (const auto count :
-       {FLAGS_connections, FLAGS_in_flight, FLAGS_batches, FLAGS_records, FLAGS_rate}) {
-    if (count == 0) Abort("--connections, --in_flight, --batches, --records, --rate cannot be 0");
+  for (const auto count : {FLAGS_connections, FLAGS_in_flight, FLAGS_batches, FLAGS_records}) {
+    if (count == 0) Abort("--connections, --in_flight, --batches, --records cannot be 0");
   }
+  if (!(FLAGS_rate > 0 && FLAGS_skew > 0)) Abort("--rate and --skew must be positive");
+  if (FLAGS_codec != "none" && FLAGS_workload != "produce")
+    Abort("--codec needs --workload=produce");
   const auto volume = FLAGS_workload == "fetch" ? FLAGS_passes : FLAGS_megabytes;
   if (FLAGS_workload != "create" && FLAGS_workload != "replay" && FLAGS_seconds <= 0 &&
       volume == 0) {

@@ -1,23 +1,48 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "bench/raw_load/produce_requests.h"
 
+#include <array>
 #include <chrono>
 #include <random>
+#include <sstream>
 #include <string>
 
 #include "protocol/base/big_endian.h"
 
 namespace gneiss::bench {
+namespace {
+
+// About 250 bytes, which gzip shrinks to a fifth.
+std::string JsonEvent(std::mt19937_64& random, TimestampMs now) {
+  constexpr std::array kTypes{"page_view", "click", "add_to_cart", "purchase", "search"};
+  constexpr std::array kCountries{"DE", "US", "BR", "IN", "JP", "NG"};
+  std::ostringstream out;
+  out << R"({"event_id":")" << std::hex << random() << random() << std::dec << R"(","type":")"
+      << kTypes[random() % kTypes.size()] << R"(","time":)" << now << R"(,"user":{"id":)"
+      << random() % 1'000'000 << R"(,"country":")" << kCountries[random() % kCountries.size()]
+      << R"("},"path":"/products/)" << random() % 10'000 << R"(","price_cents":)"
+      << random() % 50'000 << R"(,"agent":"Mozilla/5.0 (X11; Linux x86_64) Firefox/)"
+      << 100 + (random() % 40) << R"(","consent":true})";
+  return out.str();
+}
+
+}  // namespace
 
 SharedBytes BuildBatch(const RequestShape& shape, const records::BatchOptions& options,
                        SteadyClock::time_point due) {
   thread_local std::mt19937_64 random;
   const TimestampMs now =
       std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
-  records::BatchBuilder builder(options);
+  records::BatchOptions with_codec = options;
+  with_codec.codec = shape.codec;
+  records::BatchBuilder builder(with_codec);
   std::string value(shape.record_bytes, '\0');
   const std::size_t due_at = value.size() - kDueTimeBytes;
   for (std::size_t i = 0; i < shape.records_per_batch; ++i) {
+    if (shape.codec != records::Codec::kNone) {
+      builder.Add(std::nullopt, JsonEvent(random, now), now);
+      continue;
+    }
     for (std::size_t at = 0; at < due_at; at += sizeof(std::uint64_t)) {
       StoreBigEndian<std::uint64_t>(&value[at], random());
     }

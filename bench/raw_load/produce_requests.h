@@ -16,7 +16,8 @@ namespace gneiss::bench {
 struct RequestShape {
   std::size_t batches = 1;  // each for another partition
   std::size_t records_per_batch = 1;
-  std::size_t record_bytes = 0;  // of a value; at least kDueTimeBytes
+  std::size_t record_bytes = 0;                  // of a value; at least kDueTimeBytes
+  records::Codec codec = records::Codec::kNone;  // with another, the values are JSON events
 };
 
 inline constexpr std::size_t kDueTimeBytes = 8;

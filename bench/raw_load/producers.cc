@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "bench/raw_load/producers.h"
 
-#include <sys/epoll.h>
-#include <unistd.h>
-
+#include <algorithm>
+#include <cmath>
 #include <deque>
 #include <memory>
 #include <numeric>
+#include <random>
 #include <thread>
+
+#include "bench/raw_load/multiplex.h"
 
 namespace gneiss::bench {
 namespace {
-
-constexpr int kEpollTimeoutMs = 120'000;
 
 // One round of requests over all partitions of a leader.
 struct PreparedRequests {
@@ -51,31 +51,19 @@ Totals ProducePipelined(Producer producer, std::size_t in_flight, Run& run) {
   }
 }
 
-// Each producer has one request in flight.
-Totals ProduceMultiplexed(std::vector<Producer> producers, Run& run) {
-  Totals totals;
-  const int poller = epoll_create1(0);
-  std::size_t pending = 0;
-  for (Producer& producer : producers) {
-    epoll_event event{.events = EPOLLIN, .data = {.ptr = &producer}};
-    if (epoll_ctl(poller, EPOLL_CTL_ADD, producer.connection->descriptor(), &event) != 0) {
-      Abort("epoll_ctl failed");
-    }
-    if (producer.Send(run)) ++pending;
+// Replaces the request's partitions by distinct random ones.
+void DrawPartitions(const Leader& leader, double skew, std::mt19937& random,
+                    protocol::ProduceRequest& request) {
+  auto& entries = request.topic_data.front().partition_data;
+  const std::size_t count = leader.partitions.size();
+  for (auto entry = entries.begin(); entry != entries.end(); ++entry) {
+    const double share = std::pow(std::uniform_real_distribution()(random), skew);
+    auto at = static_cast<std::size_t>(share * static_cast<double>(count));
+    do {
+      entry->index = leader.partitions[at++ % count].index;
+    } while (std::any_of(entries.begin(), entry,
+                         [&](const auto& other) { return other.index == entry->index; }));
   }
-  std::vector<epoll_event> events(producers.size());
-  while (pending > 0) {
-    const int ready =
-        epoll_wait(poller, events.data(), static_cast<int>(events.size()), kEpollTimeoutMs);
-    if (ready <= 0) Abort("Produce: no response");
-    for (const epoll_event& event : std::span(events).first(static_cast<std::size_t>(ready))) {
-      Producer& producer = *static_cast<Producer*>(event.data.ptr);
-      producer.Receive(totals);
-      if (!producer.Send(run)) --pending;
-    }
-  }
-  close(poller);
-  return totals;
 }
 
 }  // namespace
@@ -87,7 +75,13 @@ std::vector<Run::Task> Producers(const Leader& leader, const RequestShape& shape
   requests->batch = BuildBatch(shape);
   const std::size_t count = std::lcm(leader.partitions.size(), shape.batches) / shape.batches;
   for (std::size_t i = 0; i < count; ++i) {
-    requests->frames.push_back(RequestFrame(BuildProduce(leader, shape, requests->batch, i)));
+    protocol::ProduceRequest request = BuildProduce(leader, shape, requests->batch, i);
+    // A branch predictor learns how to decompress a single batch. The sizes differ by about 1 %.
+    if (shape.codec != records::Codec::kNone) {
+      for (auto& entry : request.topic_data.front().partition_data)
+        entry.records = wire::Records(BuildBatch(shape));
+    }
+    requests->frames.push_back(RequestFrame(request));
   }
   std::vector<Producer> producers;
   for (std::size_t i = 0; i < connections; ++i) {
@@ -96,7 +90,7 @@ std::vector<Run::Task> Producers(const Leader& leader, const RequestShape& shape
   }
   // One thread for all saves a context switch per request. With more in flight a send may block,
   // and would delay the other connections.
-  if (in_flight == 1 && connections > 1) return {std::bind_front(ProduceMultiplexed, producers)};
+  if (in_flight == 1 && connections > 1) return {std::bind_front(Multiplex<Producer>, producers)};
   std::vector<Run::Task> tasks;
   for (const Producer& producer : producers) {
     tasks.emplace_back(std::bind_front(ProducePipelined, producer, in_flight));
@@ -104,18 +98,22 @@ std::vector<Run::Task> Producers(const Leader& leader, const RequestShape& shape
   return tasks;
 }
 
-Run::Task PacedProducer(const Leader& leader, const RequestShape& shape,
-                        double requests_per_second) {
+Run::Task PacedProducer(const Leader& leader, const RequestShape& shape, double requests_per_second,
+                        std::optional<RandomPartitions> drawn) {
   const auto interval = std::chrono::duration_cast<SteadyClock::duration>(
       std::chrono::duration<double>(1 / requests_per_second));
   return [=, connection = std::make_shared<Connection>(leader.endpoint)](Run& run) {
     Totals totals;
     SteadyClock::time_point due = SteadyClock::now();
+    std::mt19937 random(drawn ? drawn->seed : 0);
+    if (drawn) due += interval * static_cast<int>(random() % 1000) / 1000;  // not all in step
     for (std::size_t number = 0;; ++number) {
       due += interval;
       const SharedBytes batch = BuildBatch(shape, {}, due);
       if (!run.Admit(RequestBytes(shape, batch))) break;
-      const std::string frame = RequestFrame(BuildProduce(leader, shape, batch, number));
+      protocol::ProduceRequest request = BuildProduce(leader, shape, batch, number);
+      if (drawn) DrawPartitions(leader, drawn->skew, random, request);
+      const std::string frame = RequestFrame(request);
       std::this_thread::sleep_until(due);
       connection->Send(frame);
       ReceiveAck(*connection, shape, batch, totals);

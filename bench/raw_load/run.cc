@@ -23,12 +23,13 @@ void Print(Totals totals, double seconds, double cpu_seconds) {
   field("client_cpu_seconds", cpu_seconds);
   if (!totals.latencies.empty()) {
     std::ranges::sort(totals.latencies);
-    const auto percentile = [&](std::size_t percent) {
-      const auto latency = totals.latencies[(totals.latencies.size() - 1) * percent / 100];
+    const auto percentile = [&](std::size_t per_mille) {
+      const auto latency = totals.latencies[(totals.latencies.size() - 1) * per_mille / 1000];
       return std::chrono::duration<double, std::milli>(latency).count();
     };
-    field("p50_ms", percentile(50));
-    field("p99_ms", percentile(99));
+    field("p50_ms", percentile(500));
+    field("p99_ms", percentile(990));
+    field("p999_ms", percentile(999));
   }
   std::cout << "}\n";
 }

@@ -7,8 +7,7 @@
 
 #include "protocol/error_codes.h"
 #include "protocol/messages/create_topics.h"
-#include "protocol/messages/list_offsets.h"
-#include "protocol/messages/metadata.h"
+#include "protocol/messages/find_coordinator.h"
 
 namespace gneiss::bench {
 namespace {
@@ -17,13 +16,7 @@ using protocol::ErrorCode;
 
 // Returns an error code.
 std::int16_t ListEndOffsets(Leader& leader) {
-  protocol::ListOffsetsRequest request;
-  request.replica_id = -1;
-  auto& topic = request.topics.emplace_back();
-  topic.name = leader.topic;
-  for (const Partition& partition : leader.partitions) {
-    topic.partitions.push_back({.partition_index = partition.index, .timestamp = -1});
-  }
+  const protocol::ListOffsetsRequest request = EndOffsetsRequest(leader);
   const auto response = Connection(leader.endpoint).Call<protocol::ListOffsetsResponse>(request);
   leader.partitions.clear();
   for (const auto& partition : response.topics.at(0).partitions) {
@@ -35,6 +28,24 @@ std::int16_t ListEndOffsets(Leader& leader) {
 }
 
 }  // namespace
+
+protocol::ListOffsetsRequest EndOffsetsRequest(const Leader& leader) {
+  protocol::ListOffsetsRequest request;
+  request.replica_id = -1;
+  auto& topic = request.topics.emplace_back();
+  topic.name = leader.topic;
+  for (const Partition& partition : leader.partitions) {
+    topic.partitions.push_back({.partition_index = partition.index, .timestamp = -1});
+  }
+  return request;
+}
+
+protocol::MetadataRequest TopicMetadataRequest(const std::string& topic) {
+  protocol::MetadataRequest request;
+  request.topics->emplace_back().name = topic;
+  request.allow_auto_topic_creation = false;
+  return request;
+}
 
 void Retry(std::string_view api, const std::function<std::int16_t()>& attempt) {
   const auto start = std::chrono::steady_clock::now();
@@ -58,11 +69,22 @@ void CreateTopic(const Endpoint& bootstrap, const std::string& topic, std::int32
   }
 }
 
+Endpoint FindCoordinator(const Endpoint& broker, Coordinator kind, const std::string& key) {
+  protocol::FindCoordinatorRequest request;
+  request.key = key;
+  request.key_type = static_cast<std::int8_t>(kind);
+  Endpoint coordinator;
+  Retry("FindCoordinator", [&] {
+    const auto response = Connection(broker).Call<protocol::FindCoordinatorResponse>(request);
+    coordinator = {response.host, std::to_string(response.port), broker.ca_file};
+    return response.error_code;
+  });
+  return coordinator;
+}
+
 std::vector<Leader> FindLeaders(const Endpoint& bootstrap, const std::string& topic) {
   Connection connection(bootstrap);
-  protocol::MetadataRequest request;
-  request.topics->emplace_back().name = topic;
-  request.allow_auto_topic_creation = false;
+  const protocol::MetadataRequest request = TopicMetadataRequest(topic);
   std::vector<Leader> leaders;
   Retry("topic " + topic, [&]() -> std::int16_t {
     leaders.clear();

@@ -5,7 +5,6 @@
 
 #include "protocol/messages/add_partitions_to_txn.h"
 #include "protocol/messages/end_txn.h"
-#include "protocol/messages/find_coordinator.h"
 #include "protocol/messages/init_producer_id.h"
 
 namespace gneiss::bench {
@@ -13,19 +12,6 @@ namespace {
 
 constexpr int kRequestsPerTransaction = 10;
 constexpr int kAbortEvery = 5;
-
-Endpoint FindCoordinator(const Endpoint& broker, const std::string& transactional_id) {
-  protocol::FindCoordinatorRequest request;
-  request.key = transactional_id;
-  request.key_type = 1;
-  Endpoint coordinator;
-  Retry("FindCoordinator", [&] {
-    const auto response = Connection(broker).Call<protocol::FindCoordinatorResponse>(request);
-    coordinator = {response.host, std::to_string(response.port), broker.ca_file};
-    return response.error_code;
-  });
-  return coordinator;
-}
 
 // Threads: one.
 class TransactionWriter {
@@ -35,7 +21,7 @@ class TransactionWriter {
         shape_(shape),
         id_(id),
         connection_(leader.endpoint),
-        coordinator_(FindCoordinator(leader.endpoint, id)) {
+        coordinator_(FindCoordinator(leader.endpoint, Coordinator::kTransaction, id)) {
     protocol::InitProducerIdRequest request;
     request.transactional_id = id_;
     request.transaction_timeout_ms = 60'000;

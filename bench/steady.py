@@ -1,0 +1,158 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""A steady load of 1 KB records over many partitions: bytes written, CPU time and latency.
+
+    bench/steady.py single [--partitions 300] [--mb_per_s 5] [--skew 3] [--producers 50]
+    bench/steady.py replicated [--idle_partitions 3000]
+
+single: one broker gets batches of one record from raw_load, and is then killed and restarted.
+replicated: three combined nodes with three replicas, and default Java clients (SteadyLoad.java).
+
+Bytes written are those of the pages that the brokers dirty (write_bytes of /proc/PID/io), per byte
+of a batch and replica; for `replicated`, per byte of a value and replica.
+"""
+
+import argparse
+import contextlib
+import json
+import os
+import pathlib
+import resource
+import subprocess
+import sys
+import time
+
+import brokers
+import machine
+from brokers import ROOT, Broker, Command, Figures, PeakMemory, proc_value
+from combined_nodes import CombinedNodes
+from harness import java_programs, packages
+
+TOPIC, IDLE_TOPIC = "steady", "idle"
+RECORD_BYTES = 1000
+BATCHES_PER_REQUEST = 25
+REPLICAS = 3
+
+
+class Meter:
+    """What the brokers use from now on."""
+
+    def __init__(self, server: Broker | CombinedNodes) -> None:
+        self._server = server
+        self._before = self._read()
+
+    def _read(self) -> tuple[float, float, int, dict[int, int]]:
+        pids = self._server.pids()
+        sleeps = {}
+        for pid in pids:
+            for thread in machine.processes(f"/proc/{pid}/task"):
+                with contextlib.suppress(OSError):  # it has ended
+                    status = f"/proc/{pid}/task/{thread.pid}/status"
+                    sleeps[thread.pid] = proc_value(status, "voluntary_ctxt_switches")
+        written = sum(proc_value(f"/proc/{pid}/io", "write_bytes") for pid in pids)
+        return time.monotonic(), self._server.cpu_seconds(), written, sleeps
+
+    def figures(self, ran: Figures, replicas: int) -> Figures:
+        began, cpu_before, written_before, sleeps_before = self._before
+        now, cpu, written, sleeps = self._read()
+        wake_ups = sum(count - sleeps_before.get(thread, 0) for thread, count in sleeps.items())
+        return {
+            "MB/s": ran["bytes"] / 1e6 / (now - began),
+            "bytes written per byte": (written - written_before) / ran["bytes"] / replicas,
+            "CPU-s/GB": (cpu - cpu_before) / (ran["bytes"] / 1e9),
+            "cores": (cpu - cpu_before) / (now - began),
+            "wake-ups per record": wake_ups / ran["records"],
+            "p50 (ms)": ran["p50_ms"],
+            "p99 (ms)": ran["p99_ms"],
+            "p99.9 (ms)": ran["p999_ms"],
+        }
+
+
+def run_single(flags: argparse.Namespace, command: Command, directory: str) -> Figures:
+    batches = min(BATCHES_PER_REQUEST, max(1, flags.partitions // 4))
+    load = {
+        "workload": "steady",
+        "topic": TOPIC,
+        "partitions": flags.partitions,
+        "batches": batches,
+        "connections": flags.producers,
+        "rate": flags.mb_per_s * 1e6 / RECORD_BYTES / batches / flags.producers,
+        "skew": flags.skew,
+    }
+    broker = Broker(command, f"{directory}/data")
+    try:
+        brokers.load(flags.raw_load, broker, seconds=flags.warm_up_seconds, **load)
+        meter = Meter(broker)
+        with PeakMemory(broker) as memory:
+            ran = brokers.load(flags.raw_load, broker, seconds=flags.seconds, **load)
+        figures = meter.figures(ran, 1)
+        figures |= {"private memory (MB)": memory.mb, "descriptors": broker.descriptors()}
+        broker.kill()
+        began = time.monotonic()
+        broker = Broker(command, f"{directory}/data")
+        brokers.load(flags.raw_load, broker, workload="create", topic=TOPIC)
+        return figures | {"serving after kill -9 (s)": time.monotonic() - began}
+    finally:
+        broker.kill()
+
+
+def java_load(flags: argparse.Namespace) -> Command:
+    archives = packages.classpath(flags.work_dir, ROOT / "compat-tests/kafka/pom.xml")
+    classes = pathlib.Path(flags.work_dir, "steady-load-classes")
+    java_programs.compile_into(classes, archives, [ROOT / "bench/SteadyLoad.java"])
+    options = ["-Xmx1g", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error"]
+    return ["java", *options, "-cp", f"{classes}{os.pathsep}{archives}", "SteadyLoad"]
+
+
+def run_replicated(flags: argparse.Namespace, command: Command, directory: str) -> Figures:
+    topics = {TOPIC: flags.partitions}
+    if flags.idle_partitions:
+        topics[IDLE_TOPIC] = flags.idle_partitions
+    rate = round(flags.mb_per_s * 1e6 / RECORD_BYTES)
+    cluster = CombinedNodes(command, directory)
+    try:
+        for node in cluster.nodes:
+            node.start()
+        cluster.wait_until_in_sync()
+        for topic, partitions in topics.items():
+            cluster.create([topic], partitions)
+        load = [*java_load(flags), f"127.0.0.1:{cluster.port}"]
+        load += map(str, [rate, flags.warm_up_seconds, flags.seconds, *topics])
+        with subprocess.Popen(load, stdout=subprocess.PIPE, text=True) as jvm:
+            assert jvm.stdout is not None
+            try:
+                jvm.stdout.readline()  # it is warm
+                meter = Meter(cluster)
+                latencies = jvm.stdout.readline() or sys.exit("the load has failed")
+            finally:
+                jvm.kill()
+        records = rate * flags.seconds
+        ran = json.loads(latencies) | {"records": records, "bytes": records * RECORD_BYTES}
+        return meter.figures(ran, REPLICAS) | {"private memory (MB)": cluster.private_mb()}
+    finally:
+        cluster.kill()
+
+
+def main() -> None:
+    rows = {"single": run_single, "replicated": run_replicated}
+    parser = brokers.flag_parser(__doc__ or "", rounds=1)
+    parser.add_argument("row", choices=rows)
+    parser.add_argument("--raw_load", default=str(ROOT / "build/bin/raw_load"))
+    parser.add_argument("--partitions", type=int, default=300, help="at most 9999")
+    parser.add_argument("--mb_per_s", type=float, default=5)
+    parser.add_argument("--seconds", type=int, default=900)
+    parser.add_argument("--warm_up_seconds", type=int, default=60)
+    parser.add_argument("--producers", type=int, default=4, help="single")
+    parser.add_argument("--skew", type=float, default=1, help="single: as in raw_load")
+    parser.add_argument("--idle_partitions", type=int, default=0, help="replicated: also consumed")
+    parser.add_argument("--memory_mb", type=int, help="Gneiss's limit, as with ulimit -m")
+    flags = parser.parse_args()
+    os.environ.setdefault("COMPAT_WORK_DIR", flags.work_dir)
+    if flags.memory_mb:
+        resource.setrlimit(resource.RLIMIT_RSS, (flags.memory_mb << 20,) * 2)
+    what = f"{flags.mb_per_s:g} MB/s over {flags.partitions} partitions for {flags.seconds} s"
+    brokers.print_spreads(brokers.run_in_turn(flags, rows[flags.row], f"{flags.row}: {what}"))
+
+
+if __name__ == "__main__":
+    main()
