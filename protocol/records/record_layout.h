@@ -73,6 +73,7 @@ class StreamSource {
   std::size_t position() const { return buffer_at_ + static_cast<std::size_t>(at_ - begin()); }
   bool AtEnd() { return at_ == end_ && !Refill(); }
   const std::optional<Error>& error() const { return error_; }
+  std::span<const std::byte> buffered() const { return {at_, end_}; }
 
   bool ReadVarint(std::int32_t& value) {
     return ReadWith(kVarint32BytesMax, [&](const std::byte* at, const std::byte* end) {
@@ -133,7 +134,7 @@ class StreamSource {
 
 // Reads the headers of a record that ends at `end`.
 template <class Source>
-bool SkipHeaders(Source& in, std::int32_t count, std::size_t end) {
+[[gnu::always_inline]] inline bool SkipHeaders(Source& in, std::int32_t count, std::size_t end) {
   constexpr std::size_t kHeaderBytesMin = 2;  // two lengths
   if (count < 0 || in.position() > end) return false;
   if (static_cast<std::size_t>(count) > (end - in.position()) / kHeaderBytesMin) return false;
@@ -152,8 +153,9 @@ bool SkipHeaders(Source& in, std::int32_t count, std::size_t end) {
 // the parts of a record must fill its length to the byte. A record larger than `size_max` is not
 // read further than its size.
 template <class Source>
-bool ReadRecordLayout(Source& in, RecordLayout& out,
-                      std::int32_t size_max = std::numeric_limits<std::int32_t>::max()) {
+[[gnu::always_inline]] inline bool ReadRecordLayout(
+    Source& in, RecordLayout& out,
+    std::int32_t size_max = std::numeric_limits<std::int32_t>::max()) {
   constexpr std::size_t kAttributesBytes = 1;  // no bit of it has a meaning
   if (!in.ReadVarint(out.size) || out.size < 0 || out.size > size_max) return false;
   out.end = in.position() + static_cast<std::size_t>(out.size);

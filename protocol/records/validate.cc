@@ -137,16 +137,17 @@ class RecordCheck {
 
   // Walks all records. False if one is too large, if they break the format, or if they are not as
   // many as the header says.
-  template <class Source>
-  bool Walk(Source& in) {
-    RecordLayout record;
-    for (std::int32_t index = 0; index < header_.record_count; ++index) {
-      if (!ReadRecordLayout(in, record, record_bytes_max_)) return false;
-      // Kafka renumbers records or stores what it gets, by codec; a log must not hold such offsets.
-      if (record.offset_delta != index) return false;
-      Check(index, record);
+  bool Walk(std::span<const std::byte> records) {
+    return TakeWhole(records) == records.size() && next_ == header_.record_count;
+  }
+  // Only a record that is not whole in the buffer, or is invalid, is read as a stream.
+  bool Walk(StreamSource& in) {
+    while (!in.AtEnd()) {
+      in.Skip(TakeWhole(in.buffered()));
+      if (next_ == header_.record_count) return in.AtEnd();
+      if (!TakeNext(in)) return false;
     }
-    return in.AtEnd();
+    return next_ == header_.record_count;
   }
 
   TimestampMs max_timestamp() const { return max_timestamp_; }
@@ -167,6 +168,24 @@ class RecordCheck {
   }
 
  private:
+  template <class Source>
+  [[gnu::always_inline]] bool TakeNext(Source& in) {
+    RecordLayout record;
+    // Kafka renumbers records or stores what it gets, by codec; a log must not hold such offsets.
+    if (!ReadRecordLayout(in, record, record_bytes_max_) || record.offset_delta != next_)
+      return false;
+    Check(next_++, record);
+    return true;
+  }
+
+  // The valid records at the front of `bytes`. Returns their size.
+  std::size_t TakeWhole(std::span<const std::byte> bytes) {
+    SpanSource in(bytes);
+    std::size_t taken = 0;
+    while (next_ < header_.record_count && TakeNext(in)) taken = in.position();
+    return taken;
+  }
+
   void Check(std::int32_t index, const RecordLayout& record) {
     const TimestampMs timestamp = AddWrapping(header_.base_timestamp, record.timestamp_delta);
     if (timestamp > max_timestamp_) {
@@ -205,6 +224,7 @@ class RecordCheck {
   const bool type_refused_;
   const TimestampMs earliest_;  // of a CreateTime topic
   const TimestampMs latest_;
+  std::int32_t next_ = 0;  // the index of a record
   TimestampMs max_timestamp_ = kNoTimestamp;
   std::int32_t max_timestamp_index_ = 0;
   std::vector<RecordError> errors_;
@@ -215,8 +235,7 @@ Failure CheckRecords(const RecordBatchView& batch, const ValidationRules& rules,
                      RecordCheck& check) {
   bool sound = false;
   if (batch.header().codec() == Codec::kNone) {
-    SpanSource source(batch.records());
-    sound = check.Walk(source);
+    sound = check.Walk(batch.records());
   } else {
     StreamSource source(batch.header().codec(), batch.records(), rules.decompressed_bytes_max);
     sound = check.Walk(source);
