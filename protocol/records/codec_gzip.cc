@@ -7,25 +7,13 @@
 
 #include "protocol/records/codec_streams.h"
 #include "protocol/records/context_pool.h"
+#include "protocol/records/gzip_member.h"
 
 namespace gneiss::records {
 namespace {
 
 constexpr int kGzipWindowBits = 15 + 16;  // zlib's way to ask for RFC 1952 instead of RFC 1950
 constexpr int kMemoryLevel = 8;           // zlib's default
-
-struct InflateKind {
-  using Context = z_stream;
-  static z_stream* Create() {
-    auto stream = std::make_unique<z_stream>();
-    return inflateInit2(stream.get(), kGzipWindowBits) == Z_OK ? stream.release() : nullptr;
-  }
-  static void Destroy(z_stream* stream) {
-    inflateEnd(stream);
-    delete stream;
-  }
-  static bool Reset(z_stream* stream) { return inflateReset(stream) == Z_OK; }
-};
 
 struct DeflateKind {
   using Context = z_stream;
@@ -42,10 +30,6 @@ struct DeflateKind {
   static bool Reset(z_stream* stream) { return deflateReset(stream) == Z_OK; }
 };
 
-Bytef* Raw(const std::byte* bytes) {  // zlib's next_in is not const, yet only read
-  return reinterpret_cast<Bytef*>(const_cast<std::byte*>(bytes));
-}
-
 // zlib counts in 32 bits; longer runs go in pieces.
 uInt Clip(std::size_t size) {
   return static_cast<uInt>(std::min<std::size_t>(size, std::numeric_limits<uInt>::max()));
@@ -56,6 +40,13 @@ class GzipReader final : public Decompressor {
   explicit GzipReader(std::span<const std::byte> input) : rest_(input), done_(input.empty()) {}
 
   Result<std::size_t> Read(std::span<std::byte> out) override {
+    if (!std::exchange(has_begun_, true)) TryWholeMember(out);
+    if (!plain_rest_.empty()) {
+      const std::size_t size = std::min(out.size(), plain_rest_.size());
+      if (plain_ != nullptr) std::ranges::copy(plain_rest_.first(size), out.begin());
+      plain_rest_ = plain_rest_.subspan(size);
+      return size;
+    }
     const uInt room = Clip(out.size());
     stream_->next_out = Raw(out.data());
     stream_->avail_out = room;
@@ -76,6 +67,16 @@ class GzipReader final : public Decompressor {
   }
 
  private:
+  // Into `out` if it fits, else into plain_.
+  void TryWholeMember(std::span<std::byte> out) {
+    const std::optional<std::size_t> size = GzipMemberSize(rest_);
+    if (!size) return;
+    if (*size > out.size()) plain_ = std::make_unique_for_overwrite<std::byte[]>(*size);
+    const std::span<std::byte> plain(plain_ != nullptr ? plain_.get() : out.data(), *size);
+    done_ = InflateGzipMember(rest_, plain);
+    if (done_) plain_rest_ = plain;
+  }
+
   // Goes on with the next member; as gzip does, ignores bytes behind the last that are none.
   void EndMember() {
     constexpr std::byte kMagic0{0x1f};
@@ -84,9 +85,12 @@ class GzipReader final : public Decompressor {
             inflateReset(stream_.get()) != Z_OK;
   }
 
-  PooledContext<InflateKind> stream_;
+  PooledContext<InflateKind<kGzipWindowBits>> stream_;
   std::span<const std::byte> rest_;
   bool done_;
+  bool has_begun_ = false;
+  std::unique_ptr<std::byte[]> plain_;
+  std::span<const std::byte> plain_rest_;  // of a whole member
 };
 
 class GzipWriter final : public Compressor {
