@@ -131,6 +131,7 @@ gneiss_test(engine_segment_test
   SOURCES
     files/sst_format_test.cc segment/segment_faults_test.cc segment/segment_order_test.cc
     segment/segment_races_test.cc segment/segment_return_test.cc segment/segment_test.cc
+    segment/steady_rate_test.cc segment/steady_segments_test.cc
     segment/segmented_log_test.cc segment/segment_shutdown_test.cc segment/segment_index_test.cc
     segment/segment_journal_test.cc
   DEPS gneiss_engine_testing)

@@ -70,7 +70,7 @@ SharedBytes BatchCursor::Share() {
 }
 
 Status BatchCursor::EnterSegments(Offset offset) {
-  verified_until_ = 0;
+  verified_until_ = loaded_until_ = 0;
   for (segment_ = 0; segment_ < segments_->size(); ++segment_) {
     if ((*segments_)[segment_]->end() > offset) {
       return ShowSegment((*segments_)[segment_]->Find(offset));
@@ -85,7 +85,7 @@ Status BatchCursor::ShowSegment(Result<std::optional<Segment::StoredBatch>> batc
   valid_ = false;
   GNEISS_RETURN_IF_ERROR(batch);
   while (!*batch && ++segment_ < segments_->size()) {
-    verified_until_ = 0;
+    verified_until_ = loaded_until_ = 0;
     batch = (*segments_)[segment_]->At(0);
     GNEISS_RETURN_IF_ERROR(batch);
   }
@@ -94,7 +94,8 @@ Status BatchCursor::ShowSegment(Result<std::optional<Segment::StoredBatch>> batc
   base_offset_ = stored_->base_offset;
   last_offset_ = stored_->last_offset;
   if (tier_ == ReadTier::kAll && stored_->at >= verified_until_) {
-    GNEISS_ASSIGN_OR_RETURN(verified_until_, (*segments_)[segment_]->Load(*stored_));
+    GNEISS_ASSIGN_OR_RETURN(verified_until_,
+                            (*segments_)[segment_]->Load(*stored_, &loaded_until_));
   }
   bytes_ = stored_->contents();
   valid_ = true;

@@ -63,6 +63,7 @@ class BatchCursor : public std::enable_shared_from_this<BatchCursor> {
   std::size_t segment_ = 0;                      // of segments_, once stored_ is set
   std::optional<Segment::StoredBatch> stored_;   // in a segment; else under the iterator
   std::size_t verified_until_ = 0;               // position in that segment
+  std::size_t loaded_until_ = 0;                 // likewise
   bool valid_ = false;
   Offset base_offset_;
   Offset last_offset_;

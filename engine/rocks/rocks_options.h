@@ -19,6 +19,7 @@ struct StoreBudget {
   int open_files_max = 2000;
   int segmented_max = 1000;  // partitions
   std::int64_t open_segment_bytes = std::int64_t{20} << 30;
+  std::size_t steady_memory = SIZE_MAX;  // for the segment indexes of steady partitions
   int background_threads = 2;
 };
 

@@ -33,6 +33,7 @@ constexpr std::uint64_t kAllocatedMin = std::uint64_t{256} << 10;
 constexpr std::uint64_t kAllocatedMinOfThousands = std::uint64_t{16} << 10;
 // Space that is allocated ahead stays a small part of a full segment.
 constexpr std::int64_t kAllocationSteps = 8;
+constexpr std::uint64_t kTrimmedAtStart = std::uint64_t{4} << 20;
 constexpr char kWriterName[] = "gneiss";
 
 std::uint64_t SecondsNow() {
@@ -87,7 +88,8 @@ rocksdb::IOStatus Segment::AppendToFile(std::string_view text) {
   if (!open) return ToRocks(open.error());
   const SegmentDirectory::WritableFile& file = *open;
   if (written_ > allocated_) {
-    const std::uint64_t least = directory_->crowded() ? kAllocatedMinOfThousands : kAllocatedMin;
+    const std::uint64_t least =
+        allocates_sparingly_ || directory_->crowded() ? kAllocatedMinOfThousands : kAllocatedMin;
     const auto most = static_cast<std::uint64_t>(directory_->SegmentBytesMax() / kAllocationSteps);
     const std::uint64_t ahead = std::max(least, std::min(allocated_, most));
     const std::uint64_t end = std::max(written_, allocated_ + ahead);
@@ -439,7 +441,7 @@ Result<std::shared_ptr<Segment>> Segment::Recover(std::shared_ptr<SegmentDirecto
   segment->allocated_ = contents.end;
   MutexLock lock(segment->mutex_);
   // Seal frees the blocks that are allocated behind the end, which is soon enough for a few.
-  if (!file.sealed && (contents.end < mapping->size() || contents.end > kAllocatedMin)) {
+  if (!file.sealed && (contents.end < mapping->size() || contents.end > kTrimmedAtStart)) {
     GNEISS_ASSIGN_OR_RETURN(const auto writable, directory->Reopen(file));
     GNEISS_RETURN_IF_ERROR(FromRocks(
         writable->Truncate(contents.end, rocksdb::IOOptions(), nullptr), "cut " + path.string()));

@@ -69,6 +69,8 @@ class Segment {
 
   // ---- Writing ----
 
+  // It may stay small for long, so little disk space is allocated ahead at first.
+  void AllocateSparingly() { allocates_sparingly_ = true; }
   // In the file when it returns, with the kernel: a killed process loses nothing of it.
   // The same bytes are appended to `copy`.
   rocksdb::IOStatus Append(std::span<const Batch> batches, std::string* copy = nullptr);
@@ -150,7 +152,10 @@ class Segment {
   Result<std::optional<StoredBatch>> At(std::size_t index) const EXCLUDES(mutex_);
   // Reads the batch's block and verifies its checksum. Returns where the block ends in the file.
   // kCorrupt, kStorage.
-  Result<std::size_t> Load(const StoredBatch& batch) const EXCLUDES(mutex_);
+  // A reader that goes forward keeps `loaded_until`, from 0 on: small blocks then share a system
+  // call.
+  Result<std::size_t> Load(const StoredBatch& batch, std::size_t* loaded_until = nullptr) const
+      EXCLUDES(mutex_);
 
   // Consecutive data blocks, not verified.
   struct Blocks {
@@ -246,6 +251,7 @@ class Segment {
   std::uint64_t written_ = 0;    // with what is still buffered
   std::uint64_t allocated_ = 0;  // on the disk
   std::uint32_t written_checksum_ = 0;
+  bool allocates_sparingly_ = false;
   std::string* copy_ = nullptr;     // during Append
   bool torn_ = false;               // there is more behind it, which could not be cut off
   std::vector<Entry> new_entries_;  // not published

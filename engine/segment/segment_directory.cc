@@ -30,6 +30,8 @@ constexpr std::int64_t kOpenBytesShare = 10;
 constexpr int kRoomForFilesLeast = 16;
 constexpr std::int64_t kSegmentBytesLeast = std::int64_t{20} << 20;
 constexpr std::int64_t kSegmentBytesMost = std::int64_t{128} << 20;
+constexpr std::size_t kSegmentBatchesLeast = 2048;
+constexpr std::size_t kMemoryPerBatch = 40;
 constexpr std::string_view kOpen = ".open";
 constexpr std::string_view kSealed = ".sst";
 constexpr std::string_view kForRocks = ".taken";
@@ -223,9 +225,9 @@ void SegmentDirectory::KeepDamaged(const SegmentFile& file) {
 
 void SegmentDirectory::NoteFailedSync() const { engine::NoteFailedSync(database()); }
 
-SegmentDirectory::Seat SegmentDirectory::TakeSeat() const {
-  ++*seats_taken_;
-  return Seat(nullptr, [taken = seats_taken_](void*) { --*taken; });
+SegmentDirectory::Seat SegmentDirectory::SeatOf(const Count& taken) {
+  ++*taken;
+  return Seat(nullptr, [taken](void*) { --*taken; });
 }
 
 std::int64_t SegmentDirectory::SegmentBytesMax() const {
@@ -234,10 +236,22 @@ std::int64_t SegmentDirectory::SegmentBytesMax() const {
 }
 
 std::size_t SegmentDirectory::SegmentBatchesMax() const {
-  constexpr std::int64_t kOpenBytesPerBatch = 4096, kLeast = 2048, kMost = 1 << 18;
+  constexpr std::int64_t kOpenBytesPerBatch = 4096, kLeast = kSegmentBatchesLeast, kMost = 1 << 18;
   const std::int64_t share =
       open_bytes_max_ / kOpenBytesPerBatch / std::max(seats_taken_->load(), 1);
   return static_cast<std::size_t>(std::clamp(share, kLeast, kMost));
+}
+
+std::size_t SegmentDirectory::SteadyBatchesMax() const {
+  const auto seats = static_cast<std::size_t>(std::max(steady_seats_taken_->load(), 1));
+  return std::clamp(steady_memory_ / kMemoryPerBatch / seats, kSegmentBatchesLeast,
+                    SegmentBatchesMax());
+}
+
+bool SegmentDirectory::admits_steady() const {
+  const int taken = *steady_seats_taken_;
+  return !full() && taken < seats_ / 3 &&
+         std::cmp_less(taken, steady_memory_ / kMemoryPerBatch / kSegmentBatchesLeast);
 }
 
 void SegmentDirectory::AddUnindexed(std::int64_t bytes) {

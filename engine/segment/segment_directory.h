@@ -84,7 +84,12 @@ class SegmentDirectory {
   using Seat = std::shared_ptr<void>;
   void SetSeats(int seats) { seats_ = seats; }
   bool full() const { return seats_taken_->load() >= seats_; }
-  Seat TakeSeat() const;
+  Seat TakeSeat() const { return SeatOf(seats_taken_); }
+  // To be steady takes a second seat, of which there are fewer. Such a partition needs memory for
+  // its batches, and time in a shutdown, a start and a snapshot.
+  void SetSteadyMemory(std::size_t bytes) { steady_memory_ = bytes; }
+  bool admits_steady() const;
+  Seat TakeSteadySeat() const { return SeatOf(steady_seats_taken_); }
   // What the open segments of the store may hold together.
   void SetOpenBytesMax(std::int64_t bytes) { open_bytes_max_ = bytes; }
   // However large segment.bytes may be: with many partitions each has less.
@@ -92,6 +97,7 @@ class SegmentDirectory {
 
   // Likewise: each batch takes memory until its segment is ingested.
   std::size_t SegmentBatchesMax() const;
+  std::size_t SteadyBatchesMax() const;
 
   // The bytes that a start would read: those of segments that no index covers.
   void AddUnindexed(std::int64_t bytes);
@@ -117,6 +123,7 @@ class SegmentDirectory {
   SegmentDirectory(std::filesystem::path path, std::shared_ptr<rocksdb::FileSystem> file_system);
   std::filesystem::path database() const { return path_.parent_path(); }
   std::filesystem::path LinkOf(const SegmentFile& file) const;
+  static Seat SeatOf(const std::shared_ptr<std::atomic<int>>& taken);
   void RemoveStrayIndexes() const;
   void RemoveLink(const SegmentFile& file);  // of a take-over that has failed
   WritableFile Counted(std::unique_ptr<rocksdb::FSWritableFile> file) const;
@@ -133,7 +140,9 @@ class SegmentDirectory {
   std::atomic<int> kept_back_ = 0;
   using Count = std::shared_ptr<std::atomic<int>>;  // what it counts may outlive the directory
   std::atomic<int> seats_ = 1000;
+  std::atomic<std::size_t> steady_memory_ = SIZE_MAX;
   const Count seats_taken_ = std::make_shared<std::atomic<int>>(0);
+  const Count steady_seats_taken_ = std::make_shared<std::atomic<int>>(0);
   std::atomic<std::int64_t> open_bytes_max_ = std::int64_t{20} << 30;
   std::atomic<int> open_files_max_ = 1000;
   const Count open_files_ = std::make_shared<std::atomic<int>>(0);

@@ -101,6 +101,8 @@ void SegmentList::End() {
   segmented_ = false;
   stored_facts_end_ = Offset(0);
   window_bytes_ = 0;
+  rate_.Reset();
+  steady_seat_.reset();
   CloseOpen();
   MutexLock lock(mutex_);
   seat_.reset();

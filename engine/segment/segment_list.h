@@ -10,6 +10,7 @@
 
 #include "engine/format/format.h"
 #include "engine/segment/segment.h"
+#include "engine/segment/steady_rate.h"
 #include "protocol/base/clock.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/mutex.h"
@@ -63,11 +64,15 @@ class SegmentList {
   void EndHold() { hold_is_coming_ = false; }
 
   bool segmented() const { return segmented_; }
+  SteadyRate& rate() { return rate_; }
 
   // ---- The committer's: its thread only ----
 
   // Counts a batch. Whether the partition is busy enough to become segmented.
   bool BecomesBusy(std::size_t bytes, TimePoint now, std::size_t busy_bytes);
+  // It keeps that seat until End.
+  bool has_steady_seat() const { return steady_seat_.has_value(); }
+  void SetSteadySeat(SegmentDirectory::Seat seat) { steady_seat_ = std::move(seat); }
   void Begin(SegmentDirectory::Seat seat) EXCLUDES(mutex_);
   // What the same group had for memtables is there.
   void Began() { ++turn_; }
@@ -136,9 +141,11 @@ class SegmentList {
   std::atomic<std::uint64_t> flushed_in_{0};
   std::atomic<bool> dropped_{false};
   std::atomic<std::size_t> traffic_{0};
+  SteadyRate rate_;
 
   // The committer's.
   std::shared_ptr<Segment> open_;
+  std::optional<SegmentDirectory::Seat> steady_seat_;
   std::size_t share_ = 0;
   bool has_descriptor_ = false;
   bool held_ = false;

@@ -19,6 +19,21 @@ std::size_t MappedBytes(std::size_t end) {
   return std::max(std::clamp(std::bit_ceil(4 * end), kMappedMin, kMappedMax), std::bit_ceil(end));
 }
 
+// An unreadable page after the block is no error of the block.
+Status LoadAhead(const FileMapping& file, std::size_t at, std::size_t bytes, std::size_t end,
+                 std::size_t& loaded_until) {
+  constexpr std::size_t kAheadBytes = std::size_t{64} << 10;
+  if (at + bytes <= loaded_until) return {};
+  const std::size_t ahead = loaded_until > 0 ? std::min(kAheadBytes, end - at) : 0;
+  if (ahead > bytes && file.Load(at, ahead)) {
+    loaded_until = at + ahead;
+    return {};
+  }
+  GNEISS_RETURN_IF_ERROR(file.Load(at, bytes));
+  loaded_until = at + bytes;
+  return {};
+}
+
 }  // namespace
 
 SegmentFile Segment::file() const {
@@ -131,7 +146,8 @@ std::optional<Segment::Blocks> Segment::BlocksFrom(Offset offset, std::size_t by
 }
 
 // Resident pages are verified, too: readahead brings them from the disk unchecked.
-Result<std::size_t> Segment::Load(const StoredBatch& batch) const {
+Result<std::size_t> Segment::Load(const StoredBatch& batch, std::size_t* loaded_until) const {
+  std::size_t end = 0;
   Block block;
   format::BatchKey first_key{};
   {
@@ -139,10 +155,13 @@ Result<std::size_t> Segment::Load(const StoredBatch& batch) const {
     const auto behind =
         std::ranges::upper_bound(contents_.blocks, batch.index, {}, &Block::first_entry);
     block = *std::prev(behind);
+    end = std::min<std::size_t>(contents_.end, batch.mapping->size());
     first_key = format::EncodeBatchKey(contents_.entries[block.first_entry].last_offset);
   }
   const std::size_t bytes = block.bytes + sst::kTrailerBytes;
-  const Status loaded = batch.mapping->Load(block.at, bytes);
+  const Status loaded = loaded_until != nullptr
+                            ? LoadAhead(*batch.mapping, block.at, bytes, end, *loaded_until)
+                            : batch.mapping->Load(block.at, bytes);
   if (!loaded) {
     DiscardIndex();
     return Fail(loaded.error().code, "the segment " + file().Name() + ": " + loaded.error().detail);

@@ -158,6 +158,23 @@ TEST_F(SegmentTest, ADamagedBlockIsRefusedWheneverSomebodyAsks) {
   }
 }
 
+TEST_F(SegmentTest, LoadingAheadFailsOnlyAtTheUnreadableBlock) {
+  constexpr std::size_t kReadable = std::size_t{128} << 10;
+  const auto segment = Make(3000);
+  std::filesystem::resize_file(directory_->PathOf(segment->file()), kReadable);
+  std::size_t loaded_until = 0, verified_until = 0;
+  for (std::size_t index = 0;; ++index) {
+    const auto loaded = segment->Load(segment->At(index).value().value(), &loaded_until);
+    if (!loaded) break;
+    verified_until = *loaded;
+    if (index == 1) {
+      EXPECT_GT(loaded_until, 100 * verified_until);
+    }
+  }
+  EXPECT_GT(verified_until, kReadable - 200);
+  EXPECT_LE(verified_until, kReadable);
+}
+
 TEST_F(SegmentTest, AnIntactBlockWithOtherOffsetsIsRefused) {
   const auto earlier = Make(1);
   const auto segment = Segment::Create(directory_, 7, Offset(200)).value();

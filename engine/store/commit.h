@@ -12,6 +12,7 @@
 #include "engine/api/partition_log.h"
 #include "engine/database/database.h"
 #include "engine/format/format.h"
+#include "protocol/base/big_endian.h"
 #include "protocol/base/clock.h"
 #include "protocol/base/result.h"
 #include "protocol/base/shared_bytes.h"
@@ -58,6 +59,11 @@ struct Commit {
     format::BatchKey key{};
     records::StampedHeader header;
     SharedBytes records;  // a slice of the producer's frame
+
+    bool is_transactional() const {
+      return (LoadBigEndian<std::int16_t>(&header.bytes()[records::kCrcStart]) &
+              records::kTransactionalBit) != 0;
+    }
   };
   std::optional<Batch> batch;
   std::vector<format::StateFact> facts;

@@ -43,10 +43,6 @@ constexpr std::chrono::microseconds kDelayMin{500};
 // Of the thread of a burst.
 constexpr int kHereGroupsMax = 4;
 
-bool IsTransactional(const Commit::Batch& batch) {
-  return records::BatchHeader::Parse(batch.header.bytes())->is_transactional();
-}
-
 }  // namespace
 
 Committer::Committer(std::shared_ptr<Family> state, CommitterOptions options)
@@ -493,7 +489,7 @@ bool Committer::BuildBatch(std::vector<Commit>& group, rocksdb::Status& status) 
     sync = sync || commit.sync;
     joins_synced_segment = joins_synced_segment || (commit.sync && in_segment);
     // The WAL may have the transaction's state and offsets.
-    sync_log = sync_log || (commit.sync && (!in_segment || IsTransactional(*commit.batch)));
+    sync_log = sync_log || (commit.sync && (!in_segment || commit.batch->is_transactional()));
     if (!commit.batch || in_segment) continue;
     status = batch_.AddRecords(*commit.batch);
     if (!status.ok()) break;

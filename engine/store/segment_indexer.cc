@@ -63,6 +63,29 @@ Status IndexOpenSegments(const SegmentDirectory& directory,
                          [&directory] { return directory.needs_indexing(); });
 }
 
+SteadyIndexer::Families SteadyIndexer::TakeDue(const Families& all, TimePoint now) {
+  constexpr std::int64_t kAtOnceMax = 32;  // a shutdown waits for them
+  if (all.empty()) return {};
+  const auto each = period_ / std::ssize(all) + std::chrono::nanoseconds(1);
+  visited_at_ = std::max(visited_at_, now - each * std::min(kAtOnceMax, std::ssize(all)));
+  Families due;
+  for (; now - visited_at_ >= each; visited_at_ += each) due.push_back(all[next_++ % all.size()]);
+  return due;
+}
+
+Status SteadyIndexer::Index(const Families& due) {
+  constexpr std::uint64_t kBytesMin = std::uint64_t{256} << 10, kBytesMax = std::uint64_t{32} << 20;
+  constexpr std::uint64_t kBytesPerBatchMin = 100;  // the index takes about 4
+  Families steady = due;
+  std::erase_if(steady, [](const auto& family) { return !family->segments().rate().is_steady(); });
+  std::vector<UnindexedPartition> partitions = ListUnindexed(steady);
+  std::erase_if(partitions, [](const UnindexedPartition& one) {
+    return one.bytes < kBytesMin || one.bytes > kBytesMax ||
+           one.bytes < kBytesPerBatchMin * one.segments->back()->batches();
+  });
+  return IndexPartitions(partitions, 1, [] { return true; });
+}
+
 void WriteBehind(const std::vector<std::shared_ptr<Family>>& families) {
   for (const UnindexedPartition& partition : ListUnindexed(families)) {
     for (const auto& segment : *partition.segments) segment->StartWriteback();

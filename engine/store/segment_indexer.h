@@ -18,6 +18,26 @@ namespace gneiss::engine {
 Status IndexOpenSegments(const SegmentDirectory& directory,
                          const std::vector<std::shared_ptr<Family>>& families);
 
+// SteadyIndexer visits each partition once per period, evenly spread. Without it a start after a
+// light but steady load would read as much as after a heavy one. Threads: one.
+class SteadyIndexer {
+ public:
+  using Families = std::vector<std::shared_ptr<Family>>;
+
+  SteadyIndexer(std::chrono::nanoseconds period, TimePoint now)
+      : period_(period), visited_at_(now) {}
+
+  Families TakeDue(const Families& all, TimePoint now);
+  // Leaves out those that are not steady, whose index is large beside what it would newly cover, or
+  // whose fsync would hold up writers.
+  static Status Index(const Families& due);
+
+ private:
+  const std::chrono::nanoseconds period_;
+  TimePoint visited_at_;
+  std::size_t next_ = 0;
+};
+
 // Starts the writeback of all segments. With few dirty pages, an fsync or the kernel's own
 // writeback holds up appends only briefly.
 void WriteBehind(const std::vector<std::shared_ptr<Family>>& families);

@@ -136,6 +136,8 @@ void SegmentSealer::Stop() {
 
 void SegmentSealer::RunIndexer() {
   constexpr std::chrono::milliseconds kBusyPause{20};
+  SteadyIndexer steady(SteadyRate::kChecksPerWindow * options_.look_interval,
+                       Clock::System().Now());
   for (bool is_needed = false; indexer_.Sleep(is_needed ? kBusyPause : kPause);) {
     const bool is_writable = committer_.health().has_value();
     directory_->SetUnindexedShared(is_writable);
@@ -145,10 +147,14 @@ void SegmentSealer::RunIndexer() {
       const MutexLock lock(mutex_);
       is_indexing_ = !families_.empty();
       if (!is_indexing_) break;
-      if (!is_needed) continue;
-      families = families_;
-      woken_ = true;
-      wake_.NotifyAll();
+      if (!is_writable) continue;
+      families = is_needed ? families_ : steady.TakeDue(families_, Clock::System().Now());
+      woken_ |= is_needed;
+      if (is_needed) wake_.NotifyAll();
+    }
+    if (!is_needed) {
+      if (disk_ == nullptr || !disk_->low()) Report(Tell(SteadyIndexer::Index(families)));
+      continue;
     }
     Report(Tell(IndexOpenSegments(*directory_, families)));
     WriteBehind(families);
@@ -179,6 +185,7 @@ void SegmentSealer::Run() {
     if (Steady::now() < next_look) continue;
     next_look = Steady::now() + options_.look_interval;
     BringBackQuiet(families);
+    CloseOld(families);
     if (memory_ == nullptr || memory_->half_full()) FlushFresh(Segmented());
   }
 }
@@ -304,6 +311,29 @@ void SegmentSealer::TakeOverEach(const std::vector<Item>& items,
   }
 }
 
+// Up to an eighth earlier, so that segments which began together are not ingested all at once.
+void SegmentSealer::CloseOld(const Families& families) {
+  const TimePoint now = Clock::System().Now();
+  const auto is_old = [&](const Family& family, const std::shared_ptr<Segment>& segment) {
+    const auto early = options_.open_age_max * (family.id() % 32) / 256;
+    return segment != nullptr && !segment->closed() &&
+           now - segment->made_at() >= options_.open_age_max - early;
+  };
+  Families old;
+  for (const auto& family : families) {
+    const auto segments = family->segments().segments();
+    if (segments != nullptr && is_old(*family, segments->back())) old.push_back(family);
+  }
+  if (old.empty()) return;
+  Commit commit;
+  commit.done = [&](const Status&) {  // only the committer may close one, between two writes
+    for (const auto& family : old) {
+      if (is_old(*family, family->segments().open())) family->segments().CloseOpen();
+    }
+  };
+  Report(CommitAndWait(std::move(commit)));
+}
+
 // Not at once: what became segmented a moment ago has little in memtables, and may be quiet again.
 void SegmentSealer::FlushFresh(const Families& families) {
   MutexLock work(work_mutex_);
@@ -322,9 +352,10 @@ void SegmentSealer::BringBackQuiet(const Families& families) {
   for (const auto& family : families) {
     SegmentList& list = family->segments();
     const std::size_t traffic = list.TakeTraffic();
+    const bool is_steady = list.rate().Check();
     if (list.TakeWish()) {
       wanted.push_back(family);
-    } else if (traffic < options_.quiet_bytes && !memtables_are_full) {
+    } else if (traffic < options_.quiet_bytes && !is_steady && !memtables_are_full) {
       by_traffic.emplace_back(traffic, family);
     }
   }
@@ -359,9 +390,9 @@ void SegmentSealer::BringBackQuiet(const Families& families) {
 
 Status SegmentSealer::BringBack(Families families) {
   std::ignore = Segmented();  // removes the files of partitions that are gone
-  MutexLock work(work_mutex_);
   Status first_failure;
   while (!families.empty()) {
+    const MutexLock work(work_mutex_);  // by turn: a truncation is not to wait for a whole snapshot
     Families some = TakeLast(families, kHeldMax);
     Status back = BringBackSome(some);
     // One that is deleted meanwhile is no reason to leave the others.
@@ -631,7 +662,10 @@ Status SegmentSealer::CommitAndWait(Commit commit) {
   GNEISS_ASSIGN_OR_RETURN(commit.admission, committer_.Admit(0));
   std::promise<Status> promise;
   std::future<Status> written = promise.get_future();
-  commit.done = [&](const Status& status) { promise.set_value(status); };
+  commit.done = [&promise, done = std::move(commit.done)](const Status& status) mutable {
+    if (done) done(status);
+    promise.set_value(status);
+  };
   committer_.Enqueue(std::move(commit));
   return written.get();
 }

@@ -90,6 +90,7 @@ class SegmentSealer {
   void MakeRoom(const Families& families) EXCLUDES(work_mutex_);
   static std::vector<Item> FullOf(const Families& families);
   void SealFull(const Families& families) EXCLUDES(work_mutex_);
+  void CloseOld(const Families& families);
   void FlushFresh(const Families& families) EXCLUDES(work_mutex_);
   void BringBackQuiet(const Families& families);
   Status BringBackSome(const Families& families) REQUIRES(work_mutex_);

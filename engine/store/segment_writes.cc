@@ -60,7 +60,10 @@ bool SegmentWrites::Take(Commit& commit, TimePoint now, std::vector<format::Stat
   if (options_.directory == nullptr || family == nullptr) return false;
   SegmentList& list = family->segments();
   if (!commit.batch) {
-    if (commit.syncs_segments) awaited_.push_back(family);
+    if (commit.syncs_segments) {
+      awaited_.push_back(family);
+      if (commit.facts.empty()) list.rate().Exclude(now, options_.steady);  // for a transaction
+    }
     if (!list.segmented()) return false;
     std::vector<format::StateFact>& written = ShareOf(family).written;
     written.insert(written.end(), commit.facts.begin(), commit.facts.end());
@@ -68,10 +71,11 @@ bool SegmentWrites::Take(Commit& commit, TimePoint now, std::vector<format::Stat
   }
   const Commit::Batch& batch = *commit.batch;
   std::optional<format::PartitionRef> begins;
+  const bool is_steady = BecomesSteady(list, commit, now);
   if (!list.segmented()) {
     if (options_.busy_bytes == 0 || options_.directory->kept_back()) return false;
     if (options_.directory->full()) return false;
-    if (!IsBusy(list, commit, now)) return false;
+    if (!is_steady && !IsBusy(list, commit, now)) return false;
     begins = list.owner();
     if (!begins) return false;
   }
@@ -95,6 +99,20 @@ bool SegmentWrites::Take(Commit& commit, TimePoint now, std::vector<format::Stat
   if (commit.sync && !std::exchange(share.is_awaited, true)) awaited_.push_back(family);
   if (commit.sync_by && std::ranges::find(due_, family) == due_.end()) due_.push_back(family);
   TakeFacts(commit, share);
+  return true;
+}
+
+// Small synced batches are better off in the WAL, where all partitions share one fsync. So are
+// transactions, whose markers are written atomically only there.
+bool SegmentWrites::BecomesSteady(SegmentList& list, const Commit& commit, TimePoint now) const {
+  if (options_.busy_bytes == 0) return false;
+  if (commit.sync || commit.sync_by || commit.batch->is_transactional())
+    list.rate().Exclude(now, options_.steady);
+  const SegmentDirectory& directory = *options_.directory;
+  if (list.kept_back() || directory.kept_back()) return false;
+  if (!list.has_steady_seat() && !directory.admits_steady()) return false;
+  if (!list.rate().Add(commit.admission.bytes, now, options_.steady)) return false;
+  if (!list.has_steady_seat()) list.SetSteadySeat(directory.TakeSteadySeat());
   return true;
 }
 
@@ -128,6 +146,7 @@ rocksdb::Status SegmentWrites::Open(const Share& share) {
   Result<std::shared_ptr<Segment>> segment =
       Segment::Create(options_.directory, share.family->id(), begin);
   if (!segment) return ToRocks(segment.error());
+  if (list.rate().is_steady()) (*segment)->AllocateSparingly();
   list.SetOpen(std::move(*segment));
   return rocksdb::Status::OK();
 }
@@ -171,6 +190,7 @@ void SegmentWrites::Publish() {
   bool full = false;
   const std::int64_t bytes_max = options_.directory->SegmentBytesMax();
   const std::size_t batches_max = options_.directory->SegmentBatchesMax();
+  const std::size_t steady_batches_max = options_.directory->SteadyBatchesMax();
   for (Share& share : shares_) {
     SegmentList& list = share.family->segments();
     list.ForgetFacts(share.written);
@@ -181,7 +201,9 @@ void SegmentWrites::Publish() {
     }
     if (options_.directory->crowded()) written_.push_back(share.family);
     list.SetHasDescriptor(true);
-    full = !list.Publish(std::move(share.told), bytes_max, batches_max) || full;
+    full = !list.Publish(std::move(share.told), bytes_max,
+                         list.rate().is_steady() ? steady_batches_max : batches_max) ||
+           full;
     if (list.open() != nullptr &&
         list.open()->fact_count() >= options_.directory->SegmentFactsMax()) {
       list.CloseOpen();

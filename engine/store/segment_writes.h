@@ -32,6 +32,7 @@ class SegmentWrites {
   struct Options {
     std::shared_ptr<SegmentDirectory> directory = nullptr;  // null: no partition has segments
     std::size_t busy_bytes = 0;  // who writes so much within a second is segmented
+    SteadyRate::Terms steady{};
     // The fuller it is, the sooner.
     std::shared_ptr<const MemtableMemory> memory = nullptr;
     std::function<void(const std::shared_ptr<Family>&)> on_begin = nullptr;  // one is segmented now
@@ -94,6 +95,7 @@ class SegmentWrites {
   bool UsesJournal() const;
   rocksdb::Status SyncAll(const std::vector<std::shared_ptr<Family>>& families);
 
+  bool BecomesSteady(SegmentList& list, const Commit& commit, TimePoint now) const;
   bool IsBusy(SegmentList& list, const Commit& commit, TimePoint now);
 
   const Options options_;

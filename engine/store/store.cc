@@ -100,6 +100,7 @@ Result<std::shared_ptr<Store>> Store::Open(StoreOptions options) {
           .on_idle = [self] { self->FlushWhenIdle(); },
           .segments = {.directory = store->segments_,
                        .busy_bytes = opened.segments.busy_bytes,
+                       .steady = {opened.segments.busy_bytes / 2, opened.segments.look_interval},
                        .memory = opened.memory,
                        .on_begin = [self](const auto& family) { self->sealer_->Add(family); },
                        .on_full = [self] { self->sealer_->Wake(); },
@@ -254,6 +255,7 @@ void Store::SetMemtableRate(const StoreBudget& budget) {
 
 void Store::SetSegmentBudget(const StoreBudget& budget) {
   segments_->SetSeats(budget.segmented_max);
+  segments_->SetSteadyMemory(budget.steady_memory);
   segments_->SetOpenBytesMax(budget.open_segment_bytes);
   segments_->SetOpenFilesMax(budget.open_files_max / kSegmentedShare);
 }

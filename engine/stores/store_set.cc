@@ -444,6 +444,7 @@ StoreBudget StoreSet::BudgetOf(std::size_t stores, std::size_t partitions) const
   const std::size_t files = std::min(options_.wal_bytes_total, spare / 12) / kMemoryOfOpenFile;
   budget.open_files_max =
       std::min(budget.open_files_max, std::max(kOpenFilesLeast, static_cast<int>(files / stores)));
+  budget.steady_memory = spare / 8 / stores;
   budget.background_threads = options_.background_threads;
   return budget;
 }

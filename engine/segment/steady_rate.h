@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstddef>
+
+#include "protocol/base/clock.h"
+
+namespace gneiss::engine {
+
+// SteadyRate recognizes a partition that is written to all the time, if only a little. Segments pay
+// off for it at a far lower rate than for a burst, which would leave only a small file.
+// It takes less to stay steady than to become so, since each change also leaves a small file.
+// Threads: one for Add, Exclude and Reset, another for the rest.
+class SteadyRate {
+ public:
+  static constexpr int kChecksPerWindow = 6;
+
+  struct Terms {
+    std::size_t window_bytes = 0;
+    std::chrono::nanoseconds check_interval{};  // between two calls of Check
+  };
+
+  // True: with this write, the current window has enough bytes, spread over enough time.
+  bool Add(std::size_t bytes, TimePoint now, const Terms& terms) {
+    if (now < excluded_until_) return false;
+    if (ticks_ == 0 || now - began_ > kChecksPerWindow * terms.check_interval) {
+      began_ = tick_began_ = now;
+      ticks_ = 1;
+      bytes_ = 0;
+    } else if (now - tick_began_ >= terms.check_interval / kTicksPerCheck) {
+      tick_began_ = now;
+      ++ticks_;
+    }
+    bytes_ += bytes;
+    const bool is_enough = is_steady() ? ticks_ >= kTicksToStay && bytes_ >= terms.window_bytes / 4
+                                       : ticks_ >= kTicksToBegin && bytes_ >= terms.window_bytes;
+    if (!is_enough) return false;
+    ticks_ = 0;
+    checks_left_ = kChecksPerWindow + 1;
+    return true;
+  }
+
+  // It is not steady for the next ten windows.
+  void Exclude(TimePoint now, const Terms& terms) {
+    excluded_until_ = now + (10 * kChecksPerWindow * terms.check_interval);
+    if (ticks_ > 0 || is_steady()) Reset();
+  }
+
+  void Reset() {
+    ticks_ = 0;
+    checks_left_ = 0;
+  }
+
+  bool is_steady() const { return checks_left_ > 0; }
+  // Returns is_steady(), which ends one window after Add has last returned true.
+  bool Check() { return is_steady() && --checks_left_ > 0; }
+
+ private:
+  static constexpr int kTicksPerCheck = 10, kTicksToBegin = 8, kTicksToStay = 3;
+
+  TimePoint began_{}, tick_began_{}, excluded_until_{};
+  std::size_t bytes_ = 0;
+  int ticks_ = 0;  // of the window that have had a write
+  std::atomic<int> checks_left_ = 0;
+};
+
+}  // namespace gneiss::engine

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+// Partitions that get a little all the time.
+#include <gtest/gtest.h>
+
+#include "engine/store/segment_indexer.h"
+#include "engine/testing/comes_true.h"
+#include "engine/testing/manual_clock.h"
+#include "engine/testing/segmented_fixture.h"
+
+namespace gneiss::engine {
+namespace {
+
+using std::chrono::milliseconds;
+
+class SteadySegmentsTest : public testing::SegmentedFixture {
+ protected:
+  SteadySegmentsTest() {
+    engine_options_.clock = &clock_;
+    engine_options_.segments.busy_bytes = SegmentOptions().busy_bytes;
+    Reopen();
+  }
+  ~SteadySegmentsTest() override { Close(); }
+
+  // One batch in each tick of SteadyRate, and far from busy.
+  void Trickle(int batches) {
+    for (int i = 0; i < batches; ++i) {
+      clock_.Advance(engine_options_.segments.look_interval.count() / 10);
+      written_.push_back(std::string(5000, 'x') + std::to_string(sequence_));
+      Next(written_.back());
+    }
+  }
+  std::shared_ptr<Segment> Newest() const { return Partition()->segments().segments()->back(); }
+
+  testing::ManualClock clock_;
+  testing::Values written_;
+};
+
+TEST_F(SteadySegmentsTest, ASteadyPartitionGetsASegmentThatSurvivesACrash) {
+  Trickle(7);
+  EXPECT_EQ(Segments(), 0U);
+  Trickle(3);
+  ASSERT_EQ(Segments(), 1U);
+  EXPECT_EQ(Newest()->batches(), 3U);
+  Abandon();
+  Open();
+  EXPECT_EQ(ReadAll(), written_);
+  ExpectSequenceGoesOn(written_.back());
+}
+
+TEST_F(SteadySegmentsTest, NotIfItsWritesAreSynced) {
+  SetFlushMessages(5);
+  Trickle(20);
+  EXPECT_EQ(Segments(), 0U);
+}
+
+TEST_F(SteadySegmentsTest, NotIfItHasTransactions) {
+  Append({"a"}, {.producer_id = 8, .sequence = 0, .transactional = true});
+  Trickle(20);
+  EXPECT_EQ(Segments(), 0U);
+}
+
+TEST_F(SteadySegmentsTest, NotWithoutMemoryOrASeat) {
+  Trickle(1);
+  StoreBudget no_memory, no_seats;
+  no_memory.steady_memory = 0;
+  no_seats.segmented_max = 2;
+  for (const StoreBudget& budget : {no_memory, no_seats}) {
+    store().SetBudget(budget);
+    Trickle(20);
+    EXPECT_EQ(Segments(), 0U);
+  }
+  StoreBudget one_seat;
+  one_seat.segmented_max = 3;
+  store().SetBudget(one_seat);
+  for (int round = 0; round < 2; ++round) {
+    Trickle(20);
+    EXPECT_EQ(Segments(), 1U);
+    TakeOver();
+  }
+}
+
+TEST_F(SteadySegmentsTest, NotWhileRocksDbHasToHaveAllOfIt) {
+  Trickle(1);
+  const auto ingested = store().TakeSegmentsOver(Partition());
+  Trickle(20);
+  EXPECT_EQ(Segments(), 0U);
+}
+
+TEST_F(SteadySegmentsTest, ItIsIndexedOnceThatIsWorthIt) {
+  Trickle(10);
+  ASSERT_TRUE(SteadyIndexer::Index({Partition()}));
+  EXPECT_GT(Newest()->unindexed_bytes(), 0U);
+  Trickle(60);
+  ASSERT_TRUE(SteadyIndexer::Index({Partition()}));
+  EXPECT_EQ(Newest()->unindexed_bytes(), 0U);
+}
+
+TEST_F(SteadySegmentsTest, AnOldSegmentIsIngestedAlthoughItIsNotFull) {
+  engine_options_.segments = {.busy_bytes = 1,
+                              .quiet_bytes = 0,
+                              .look_interval = milliseconds(10),
+                              .full_age_max = {},
+                              .open_age_max = milliseconds(1)};
+  Reopen();
+  for (int round = 0; round < 3; ++round) {
+    Trickle(2);
+    ASSERT_TRUE(testing::ComesTrue([&] { return Segments() == 0; }));
+    EXPECT_TRUE(Partition()->segments().segmented());
+  }
+  EXPECT_EQ(ReadAll(), written_);
+}
+
+TEST(SteadyIndexerTest, VisitsAreSpreadOverThePeriod) {
+  const SteadyIndexer::Families all(300);
+  TimePoint now;
+  SteadyIndexer indexer(std::chrono::seconds(60), now);
+  now += milliseconds(1);
+  for (int second = 0; second < 60; ++second)
+    ASSERT_EQ(indexer.TakeDue(all, now += std::chrono::seconds(1)).size(), 5U);
+  EXPECT_EQ(indexer.TakeDue(all, now + std::chrono::hours(1)).size(), 32U);
+}
+
+}  // namespace
+}  // namespace gneiss::engine
