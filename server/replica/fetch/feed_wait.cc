@@ -16,11 +16,11 @@ namespace gneiss::server {
 namespace asio = boost::asio;
 
 asio::awaitable<void> WaitForNews(RequestContext& ctx, ReplicaFeed& feed, ReplicaFeed::Turn turn,
-                                  std::chrono::nanoseconds time) {
+                                  std::chrono::nanoseconds time, ReplicaFeed::Interest interest) {
   auto timer = std::make_shared<asio::steady_timer>(ctx.executor());
   timer->expires_after(time);
   auto wake = [timer] { asio::post(timer->get_executor(), [timer] { timer->cancel(); }); };
-  if (!feed.Listen(turn, std::move(wake))) co_return;
+  if (!feed.Listen(turn, std::move(wake), interest)) co_return;
   // Between here and the wait the loop runs nothing else: no call is missed.
   ctx.metrics().parked_fetches.Add();
   ctx.OnClose([timer] { timer->cancel(); });

@@ -13,6 +13,7 @@ namespace gneiss::server {
 // Parks the request that has its turn until a log of the feed calls, the time is over or the
 // follower is gone.
 boost::asio::awaitable<void> WaitForNews(RequestContext& ctx, ReplicaFeed& feed,
-                                         ReplicaFeed::Turn turn, std::chrono::nanoseconds time);
+                                         ReplicaFeed::Turn turn, std::chrono::nanoseconds time,
+                                         ReplicaFeed::Interest interest);
 
 }  // namespace gneiss::server

@@ -15,6 +15,7 @@
 #include "server/replica/fetch/disk_fetch.h"
 #include "server/replica/fetch/feed_wait.h"
 #include "server/replica/fetch/fetch_session_cache.h"
+#include "server/replica/partitions/rack_selector.h"
 #include "server/replica/replication/replica_set.h"
 
 namespace gneiss::server {
@@ -25,7 +26,10 @@ namespace {
 
 using News = ReplicaFeed::News;
 
-constexpr std::chrono::milliseconds kNewsPatience{5};
+// A new high watermark waits so long for records to go with. Longer than the 5 ms of a producer's
+// linger.ms, or each Produce would cost two round trips. Consumers of followers do not wait for
+// that.
+constexpr std::chrono::milliseconds kWatermarkDelay{20}, kWatermarkDelayForConsumers{5};
 // Only a new request lets a follower join the ISR, so one that is about to be unfenced asks often.
 constexpr std::chrono::milliseconds kFencedFollowerWaitMax{50};
 
@@ -106,24 +110,41 @@ std::chrono::nanoseconds ShortestPause(const FollowerRead& look) {
   return shortest;
 }
 
+// Whether the follower has records that are about to be committed.
+bool ExpectsWatermark(const FollowerRead& look) {
+  for (std::size_t i = 0; i < look.targets.size(); ++i) {
+    const FetchTarget& target = look.targets[i];
+    if (target.known_watermark != kAnyWatermark &&
+        look.answers[i].high_watermark < target.fetch_offset)
+      return true;
+  }
+  return false;
+}
+
 // What the last look has found is to be told.
 asio::awaitable<FollowerRead> AwaitNews(RequestContext& ctx, ReplicaFeed& feed,
                                         ReplicaFeed::Turn turn, ReplicaTerms terms) {
   const Clock& clock = ctx.broker().clock();
   std::optional<FollowerRead> look =
       co_await LookAtDue(ctx, feed.Due(turn), terms.bytes_max, {.replica = terms.replica});
+  const bool has_consumers = SelectsReplicasByRack(ctx.broker().config());
+  auto interest = ReplicaFeed::Interest::kAll;
   while (true) {
     const News news = feed.Judge(turn, look->items, look->answers);
     const TimePoint now = clock.Now();
     const bool is_over = now >= terms.deadline || ctx.closed();
     if (news == News::kNow || news == News::kTurnIsOver || is_over) break;
-    if (news == News::kWatermark) terms.deadline = std::min(terms.deadline, now + kNewsPatience);
+    if (news == News::kWatermark || (!has_consumers && ExpectsWatermark(*look))) {
+      terms.deadline = std::min(
+          terms.deadline, now + (has_consumers ? kWatermarkDelayForConsumers : kWatermarkDelay));
+      interest = ReplicaFeed::Interest::kRecords;
+    }
     const auto time =
         std::min<std::chrono::nanoseconds>(terms.deadline - now, ShortestPause(*look));
     if (std::ranges::any_of(look->answers, &FetchedPartition::awaits_disk))
       ctx.connection().cold_reads->WatchNews(feed.Waker());
     look.reset();  // parked, nothing is pinned
-    co_await WaitForNews(ctx, feed, turn, time);
+    co_await WaitForNews(ctx, feed, turn, time, interest);
     look = co_await LookAtDue(ctx, feed.Due(turn), terms.bytes_max,
                               {.replica = terms.replica, .tells_progress = false});
   }

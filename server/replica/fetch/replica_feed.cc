@@ -22,24 +22,28 @@ PartitionKey PartitionKeyOf(const FetchTopicPtr& topic, PartitionId partition) {
 
 // ---- Calls ----
 
-void ReplicaFeed::Calls::Add(EntryPtr entry) {
+void ReplicaFeed::Calls::Add(EntryPtr entry, Interest least) {
   std::move_only_function<void()> wake;
   {
     const MutexLock lock(mutex_);
     called_.push_back(std::move(entry));
-    wake = std::exchange(wake_, nullptr);
+    has_records_ |= least == Interest::kRecords;
+    if (interest_ >= least) wake = std::exchange(wake_, nullptr);
   }
   if (wake) wake();
 }
 
 std::vector<ReplicaFeed::EntryPtr> ReplicaFeed::Calls::Take() {
   const MutexLock lock(mutex_);
+  has_records_ = false;
   return std::exchange(called_, {});
 }
 
-bool ReplicaFeed::Calls::Listen(Turn turn, std::move_only_function<void()> wake) {
+bool ReplicaFeed::Calls::Listen(Turn turn, std::move_only_function<void()> wake,
+                                Interest interest) {
   const MutexLock lock(mutex_);
-  if (!called_.empty()) return false;
+  if (interest == Interest::kAll ? !called_.empty() : has_records_) return false;
+  interest_ = interest;
   wake_ = std::move(wake);
   listening_ = turn;
   return true;
@@ -228,12 +232,14 @@ std::optional<std::vector<bool>> ReplicaFeed::Tell(Turn turn,
 }
 
 void ReplicaFeed::Watch(const EntryPtr& entry, Offset high_watermark) {
-  const auto call = [&] { return [calls = calls_, entry] { calls->Add(entry); }; };
-  entry->end_watch = entry->log->WatchLogEnd(entry->target.fetch_offset, call());
+  const auto call = [&](Interest least) {
+    return [calls = calls_, entry, least] { calls->Add(entry, least); };
+  };
+  entry->end_watch = entry->log->WatchLogEnd(entry->target.fetch_offset, call(Interest::kRecords));
   if (entry->end_watch == 0) return calls_->Add(entry);  // there are records by now
   if (entry->target.known_watermark == kAnyWatermark) return;
-  entry->watermark_watch = entry->log->WatchHighWatermark(high_watermark, call());
-  if (entry->watermark_watch == 0) calls_->Add(entry);
+  entry->watermark_watch = entry->log->WatchHighWatermark(high_watermark, call(Interest::kAll));
+  if (entry->watermark_watch == 0) calls_->Add(entry, Interest::kAll);
 }
 
 void ReplicaFeed::StopWatching(Entry& entry) {

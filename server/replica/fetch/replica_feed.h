@@ -75,8 +75,10 @@ class ReplicaFeed {
       EXCLUDES(mutex_);
 
   // `wake` runs once, on any thread, when a log calls. False, and it is dropped: one has called.
-  bool Listen(Turn turn, std::move_only_function<void()> wake) {
-    return calls_->Listen(turn, std::move(wake));
+  // With kRecords a new high watermark does not count, and waits for the next look.
+  enum class Interest : std::uint8_t { kRecords, kAll };
+  bool Listen(Turn turn, std::move_only_function<void()> wake, Interest interest = Interest::kAll) {
+    return calls_->Listen(turn, std::move(wake), interest);
   }
   void StopListening(Turn turn) { calls_->StopListening(turn); }
   // A function for any thread that counts as a log's call.
@@ -101,15 +103,19 @@ class ReplicaFeed {
   // Entries whose logs have called. Threads: any.
   class Calls {
    public:
-    void Add(EntryPtr entry) EXCLUDES(mutex_);
+    // It wakes a listener that has at least this interest.
+    void Add(EntryPtr entry, Interest least = Interest::kRecords) EXCLUDES(mutex_);
     std::vector<EntryPtr> Take() EXCLUDES(mutex_);
-    bool Listen(Turn turn, std::move_only_function<void()> wake) EXCLUDES(mutex_);
+    bool Listen(Turn turn, std::move_only_function<void()> wake, Interest interest)
+        EXCLUDES(mutex_);
     void StopListening(Turn turn) EXCLUDES(mutex_);
 
    private:
     Mutex mutex_;
     std::vector<EntryPtr> called_ GUARDED_BY(mutex_);
     std::move_only_function<void()> wake_ GUARDED_BY(mutex_);
+    bool has_records_ GUARDED_BY(mutex_) = false;
+    Interest interest_ GUARDED_BY(mutex_) = Interest::kAll;
     Turn listening_ GUARDED_BY(mutex_) = kInitialFetchEpoch;  // whose `wake_` that is
   };
 

@@ -35,6 +35,7 @@ class ReplicaFeedTest : public ::testing::Test {
     EXPECT_TRUE(logs_[index]->BecomeLeader(++epoch_, engine::Replication::kReplicated).has_value());
     PartitionImage image;
     image.replicas = {BrokerId(1), kFollower};
+    if (isr.size() > image.replicas.size()) image.replicas = isr;
     image.isr = std::move(isr);
     image.leader_epoch = epoch_;
     auto partition = std::make_shared<Partition>();
@@ -163,6 +164,31 @@ TEST_F(ReplicaFeedTest, WhoWantsToHearOfTheWatermarkDoes) {
   EXPECT_EQ(Answer(), Ids{0});
   Ask({});
   EXPECT_EQ(Look(), News::kNone);
+}
+
+TEST_F(ReplicaFeedTest, AWatermarkCanWaitForTheNextRecords) {
+  known_watermark_ = Offset(0);
+  Lead(0, {BrokerId(1), kFollower, BrokerId(3)});
+  logs_[0]->Put();
+  Ask({From(0, 1), From(1, 0)});
+  Look();
+  Answer();
+  Ask({});
+  ASSERT_EQ(Look(), News::kNone);
+  int wake_ups = 0;
+  const auto listen = [&] {
+    return feed_.Listen(turn_, [&] { ++wake_ups; }, ReplicaFeed::Interest::kRecords);
+  };
+  ASSERT_TRUE(listen());
+  ShrinkIsr(0);
+  EXPECT_EQ(wake_ups, 0);
+  EXPECT_TRUE(HasCalled());
+  ASSERT_TRUE(listen());
+  logs_[1]->Put();
+  EXPECT_EQ(wake_ups, 1);
+  EXPECT_FALSE(listen());
+  EXPECT_EQ(Look(), News::kNow);
+  EXPECT_EQ(Answer(), (Ids{0, 1}));
 }
 
 // FetchWriteBatches need not name what has arrived.
