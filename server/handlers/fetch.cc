@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <ranges>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -17,7 +18,6 @@
 #include "server/base/loops/bulk_queue.h"
 #include "server/config/config_schema.h"
 #include "server/config/effective_config.h"
-#include "server/config/setting_hints.h"
 #include "server/handlers/fetch_upstream.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
@@ -34,12 +34,14 @@
 #include "server/replica/fetch/follower_fetch.h"
 #include "server/replica/health/replica_plan.h"
 #include "server/replica/partitions/partition_lookup.h"
+#include "server/replica/partitions/rack_selector.h"
 #include "server/replica/replication/replica_set.h"
 
 // One request:
 //
 //  1. The fetch session adds what the client did not repeat: it names only partitions that have
 //     changed. If memory has no room for so many partitions, the client gets nothing now.
+//     It leaves out idle partitions, as long as others have records (FetchSession).
 //  2. Gather reads what is in memory at once, and only what lies on the disk on a thread
 //     of its log directory. It does not wait long for a slow one if other partitions have records.
 //  3. If that is less than the client wants, the answer waits for more until its time is over, or
@@ -96,10 +98,7 @@ FetchBound BoundOf(const FetchRequest& request) {
 // The rack of a consumer that is to be sent to a replica nearby.
 std::string RackOf(const BrokerConfig& config, const FetchRequest& request) {
   if (request.rack_id.empty()) return {};
-  const auto selector = config.static_values.find("replica.selector.class");
-  return selector != config.static_values.end() && selector->second == kRackAwareSelector
-             ? request.rack_id
-             : std::string();
+  return SelectsReplicasByRack(config) ? request.rack_id : std::string();
 }
 
 Terms ReadTerms(const RequestContext& ctx, const FetchRequest& request) {
@@ -247,25 +246,102 @@ TimePoint DiskDeadline(const RequestContext& ctx, const FetchScope& scope) {
   return ctx.received_at() + (scope.session_id == kNoFetchSession ? kWithoutSession : kNoRoomWait);
 }
 
+bool HasRecords(const Look& look) {
+  return std::ranges::any_of(look.answers,
+                             [](const auto& answer) { return answer.view.bytes > 0; });
+}
+
+// The logs that a session is to watch in place of reading them. That pays only while records flow
+// and any of them completes a fetch.
+std::vector<std::shared_ptr<engine::PartitionLog>> IdleLogsOf(const Look& look,
+                                                              const FetchScope& scope,
+                                                              const Terms& terms) {
+  if (scope.kind != FetchScope::Kind::kIncremental ||
+      scope.size() < FetchSessionCache::kLargeSession || terms.bytes_min > 1 ||
+      terms.limits.bound == FetchBound::kLogEnd || look.has_copies || !HasRecords(look))
+    return {};
+  std::vector<std::shared_ptr<engine::PartitionLog>> logs(look.items.size());
+  for (std::size_t i = 0; i < logs.size(); ++i) {
+    const FetchItem& item = look.items[i];
+    const FetchedPartition& answer = look.answers[i];
+    const bool is_at_end = answer.error == ErrorCode::kNone && !answer.diverging_epoch &&
+                           !answer.awaits_disk && answer.preferred_replica < BrokerId(0) &&
+                           answer.high_watermark == item.target->fetch_offset;
+    if (is_at_end && (item.partition->leads || terms.has_rack)) logs[i] = item.partition->log;
+  }
+  return logs;
+}
+
+// IdleTargets brings a session's idle partitions into one request when they are needed.
+class IdleTargets {
+ public:
+  IdleTargets(Broker& broker, FetchScope& scope) : broker_(broker), scope_(scope) {}
+
+  bool any() const { return scope_.idle.count > 0; }
+
+  // Before each look.
+  void Activate(bool needs_all) {
+    using enum FetchSessionCache::Activation;
+    needs_all = needs_all || repeats_ > kRepeatsMax;
+    were_active_ = std::ssize(scope_.targets);
+    if (any() && (needs_all || scope_.idle.IsDue(broker_.clock().Now())))
+      broker_.fetch_sessions().Activate(scope_, needs_all ? kAll : kNoticed);
+  }
+
+  // True: look again. The pass has fixed its last stable offsets, and might lack a partition of a
+  // transaction that has ended by then.
+  bool MayMissTransaction(const FetchPass& pass) {
+    if (!any() || pass.limits().bound != FetchBound::kLastStableOffset ||
+        scope_.idle.notices->empty())
+      return false;
+    ++repeats_;
+    return true;
+  }
+
+  // A partition that was deleted while it was idle ends the wait, as a watched one does.
+  bool WasOneLost(const Look& look) const {
+    return std::ranges::count(look.items | std::views::drop(were_active_), nullptr,
+                              &FetchItem::partition) > 0;
+  }
+
+  // Returns when the wait has to end.
+  TimePoint Watch(const FetchWaiter& waiter, TimePoint until) const {
+    if (!any()) return until;
+    scope_.idle.notices->Watch(waiter.Waker());
+    return std::min(until, scope_.idle.until);
+  }
+
+ private:
+  static constexpr int kRepeatsMax = 2;
+
+  Broker& broker_;
+  FetchScope& scope_;
+  std::ptrdiff_t were_active_ = 0;
+  int repeats_ = 0;
+};
+
 // Reads until there is enough, or something that cannot wait, or the time is over.
 // `access` is renewed after a wait, whose length the client chooses: READ may have been revoked.
 asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access, Terms terms,
-                             const FetchScope& scope) {
+                             FetchScope& scope) {
   bool last = false;
   std::optional<CopyFetch> copies;
   std::optional<TimePoint> remote_deadline;
   MemoryTurn memory(ctx);
+  IdleTargets idle(ctx.broker(), scope);
   BulkQueue* const bulk = BulkQueueOfFetch(ctx);
   while (true) {
     if (bulk != nullptr && bulk->is_busy() && !co_await bulk->Wait(ClaimOf(ctx)))
       throw WorkDropped();
     if (memory.is_needed()) memory.Enqueue([] {});
+    idle.Activate(last || terms.bytes_min > 1);
     Look look = LookUp(ctx.broker(), *access, scope, terms);
     // A consumer that waits at the leader is told when another broker takes over.
     if (!look.has_followers && !terms.has_rack) terms.knows_followers = false;
     if (look.has_copies && !copies) copies.emplace(ctx, terms.limits);
     if (copies) co_await copies->Prepare(look.items);
     FetchPass pass(look.items, terms.limits);
+    if (idle.MayMissTransaction(pass)) continue;
     pass.TakeFrom(ctx.connection().cold_reads.get());
     if (RunCharged(pass, bulk) == FetchPass::Progress::kNeedsThread)
       co_await FinishFromDisks(ctx, pass);
@@ -286,17 +362,21 @@ asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access,
     if (awaits_memory) deadline = std::max(deadline, ctx.received_at() + kNoRoomWait);
     const bool is_incomplete = awaits_download || awaits_disk || awaits_memory;
     const std::size_t bytes_min = is_incomplete ? 1 : terms.bytes_min;
-    last = last || pass.must_answer() || pass.readable_bytes() >= bytes_min;
+    last =
+        last || pass.must_answer() || pass.readable_bytes() >= bytes_min || idle.WasOneLost(look);
     if (last || ctx.broker().clock().Now() >= deadline || ctx.closed()) {
+      last = true;
+      if (idle.any() && !HasRecords(look)) continue;  // such a response reports on all
       if (copies) copies->Finish(look.items, look.answers);
       co_return look;
     }
 
     FetchWaiter waiter(ctx, ctx.broker().clock());
     for (FetchedPartition& answer : look.answers) answer.view = {};  // parked, nothing is pinned
-    if (!WatchAll(look, terms.limits.bound, waiter)) co_return look;
+    if (!WatchAll(look, terms.limits.bound, waiter) && !idle.any()) co_return look;
     if (!IsOfNow(look)) continue;
-    TimePoint until = copies ? std::min(deadline, copies->NextPoll()) : deadline;
+    TimePoint until =
+        idle.Watch(waiter, copies ? std::min(deadline, copies->NextPoll()) : deadline);
     if (awaits_memory) {
       memory.Enqueue(waiter.Waker());
     } else if (!awaits_disk) {
@@ -365,7 +445,7 @@ asio::awaitable<FetchHandler::Response> FetchHandler::Handle(RequestContext& ctx
   }
   // A client that is to pause gets nothing now and asks again. Its session goes on.
   response.session_id = scope.session_id;
-  const FetchMemoryBudget::Share room(broker.fetch_memory(), scope.targets.size());
+  const FetchMemoryBudget::Share room(broker.fetch_memory(), scope.size());
   if (room.grant() == FetchMemoryBudget::Grant::kNone) {
     request = {};  // it waits with none of its partitions
     scope = {};
@@ -379,7 +459,8 @@ asio::awaitable<FetchHandler::Response> FetchHandler::Handle(RequestContext& ctx
   if (MustPause(ctx, look)) co_return response;
   if (is_brief) ctx.Pause(kTurnPause);  // or it would be back before those who were turned away
 
-  const FetchSessionAnswer session = broker.fetch_sessions().End(scope, look.answers);
+  const FetchSessionAnswer session =
+      broker.fetch_sessions().End(scope, look.answers, IdleLogsOf(look, scope, terms));
   response.error_code = ToWire(session.error);
   response.session_id = session.session_id;
   if (session.error != ErrorCode::kNone) co_return response;

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/handlers/fetch.h"
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include <gtest/gtest.h>
 
+#include "protocol/messages/delete_records.h"
 #include "protocol/messages/delete_topics.h"
 #include "protocol/records/record_batch.h"
 #include "server/replica/fetch/fetch_session_cache.h"
@@ -404,6 +407,89 @@ TEST_P(SessionFetchTest, ASessionKeepsToNamesOrIds) {
   request.session_id = session_;
   request.session_epoch = 1;
   EXPECT_EQ(Call(request, other).error_code, Code(ErrorCode::kFetchSessionTopicIdError));
+}
+
+// Partition 0 has had a record, and so the others are idle.
+class IdleFetchTest : public DataTest, public ::testing::WithParamInterface<std::int8_t> {
+ protected:
+  static constexpr int kPartitions = 40;
+
+  IdleFetchTest() {
+    CreateTopic("wide", kPartitions);
+    request_.isolation_level = GetParam();
+    request_.min_bytes = 1;
+    request_.session_epoch = 0;
+    for (int i = 0; i < kPartitions; ++i) Name(i, 0);
+    Send(0);
+    Receive();
+    Append("wide", {"a"});
+    Send(0);
+    Receive();
+  }
+
+  void Name(int partition, std::int64_t offset) {
+    auto& wanted =
+        request_.topics.emplace_back(FetchRequestFor("wide", 0, 0).topics[0]).partitions[0];
+    wanted.partition = partition;
+    wanted.fetch_offset = offset;
+  }
+  void Send(std::int32_t wait_ms) {
+    request_.max_wait_ms = wait_ms;
+    consumer_.Send(request_, 11);
+    request_.topics.clear();
+    ++request_.session_epoch;
+  }
+  // The partitions that have records.
+  std::set<int> Receive() {
+    const auto response = consumer_.Receive<FetchResponse>(11);
+    EXPECT_EQ(response.error_code, 0);
+    request_.session_id = response.session_id;
+    std::set<int> found;
+    for (const auto& topic : response.responses) {
+      for (const Fetched& one : topic.partitions) {
+        EXPECT_EQ(one.error_code, 0);
+        log_start_max_ = std::max(log_start_max_, one.log_start_offset);
+        if (one.records.value().empty()) continue;
+        found.insert(one.partition_index);
+        Name(one.partition_index, one.high_watermark);
+      }
+    }
+    return found;
+  }
+
+  RawClient consumer_ = broker_.Connect();
+  FetchRequest request_;
+  std::int64_t log_start_max_ = 0;
+};
+
+INSTANTIATE_TEST_SUITE_P(IsolationLevels, IdleFetchTest,
+                         ::testing::Values(std::int8_t{0}, std::int8_t{1}));
+
+// 2000 missed wake-ups would outlast the test.
+TEST_P(IdleFetchTest, EachRecordComesOnceWhetherTheFetchWaitsOrNot) {
+  for (int i = 0; i < 2000; ++i) {
+    const int partition = i * 7 % kPartitions;
+    const bool waits = i % 4 != 0;
+    if (waits) Send(60'000);
+    Append("wide", {"a"}, partition);
+    if (!waits) Send(0);
+    ASSERT_EQ(Receive(), std::set{partition});
+  }
+}
+
+TEST_P(IdleFetchTest, AResponseWithoutRecordsReportsOnIdlePartitionsToo) {
+  Append("wide", {"a"}, 1);
+  Send(60'000);
+  ASSERT_EQ(Receive(), std::set{1});
+  protocol::DeleteRecordsRequest deletion;
+  deletion.topics.push_back({"wide", {{0, 1}}});
+  deletion.timeout_ms = 60'000;
+  const auto deleted =
+      client_.Call<protocol::DeleteRecordsRequest, protocol::DeleteRecordsResponse>(deletion, 2);
+  ASSERT_EQ(deleted.topics.at(0).partitions.at(0).low_watermark, 1);
+  Send(0);
+  EXPECT_TRUE(Receive().empty());
+  EXPECT_EQ(log_start_max_, 1);
 }
 
 TEST_F(FetchTest, WithoutRoomForSessionsClientsGetNone) {

@@ -23,6 +23,7 @@ void FetchSession::Update(std::span<const FetchTarget> wanted,
       FetchTopicPtr topic = found->second->target.topic;
       found->second->target = target;
       found->second->target.topic = std::move(topic);
+      Activate(found->second);
       continue;
     }
     entries_.push_back(Entry{.target = target});
@@ -32,6 +33,7 @@ void FetchSession::Update(std::span<const FetchTarget> wanted,
     const auto found = by_key_.find(KeyOf(*target.topic, target.partition));
     if (found == by_key_.end()) continue;
     const Entries::iterator entry = found->second;
+    Activate(entry);
     by_key_.erase(found);
     entries_.erase(entry);
   }
@@ -44,19 +46,56 @@ std::vector<FetchTarget> FetchSession::Targets() const {
   return targets;
 }
 
-std::vector<bool> FetchSession::NoteAnswers(std::span<const FetchedPartition> answers) {
+std::vector<bool> FetchSession::NoteAnswers(std::span<const FetchedPartition> answers,
+                                            IdleLogs idle_logs) {
   DCHECK_EQ(answers.size(), entries_.size());
   std::vector<bool> must_send;
   must_send.reserve(answers.size());
   Entries served;
   auto entry = entries_.begin();
-  for (const FetchedPartition& answer : answers) {
+  for (std::size_t i = 0; i < answers.size(); ++i) {
+    const FetchedPartition& answer = answers[i];
     const auto at = entry++;
     must_send.push_back(Note(*at, answer));
-    if (answer.view.bytes > 0) served.splice(served.end(), entries_, at);
+    if (answer.view.bytes > 0) {
+      served.splice(served.end(), entries_, at);
+    } else if (!idle_logs.empty() && idle_logs[i] != nullptr) {
+      MakeIdle(at, idle_logs[i]);
+    }
   }
   entries_.splice(entries_.end(), served);  // splicing keeps the iterators of by_key_ valid
   return must_send;
+}
+
+void FetchSession::MakeIdle(Entries::iterator entry,
+                            const std::shared_ptr<engine::PartitionLog>& log) {
+  const std::uint64_t ticket = ++last_ticket_;
+  entry->watch = log->WatchHighWatermark(entry->target.fetch_offset,
+                                         [notices = notices_, ticket] { notices->Add(ticket); });
+  if (entry->watch == 0) return;  // it has news already
+  by_ticket_.emplace(ticket, entry);
+  entry->ticket = ticket;
+  entry->log = log;
+  idle_.splice(idle_.end(), entries_, entry);
+}
+
+void FetchSession::Activate(Entries::iterator entry) {
+  if (entry->ticket == 0) return;
+  if (const auto log = std::exchange(entry->log, {}).lock()) log->Unwatch(entry->watch);
+  by_ticket_.erase(std::exchange(entry->ticket, 0));
+  entries_.splice(entries_.end(), idle_, entry);
+}
+
+void FetchSession::ActivateNoticed() {
+  for (const std::uint64_t ticket : notices_->Take()) {
+    if (const auto found = by_ticket_.find(ticket); found != by_ticket_.end())
+      Activate(found->second);
+  }
+}
+
+void FetchSession::ActivateAll() {
+  ActivateNoticed();
+  while (!idle_.empty()) Activate(idle_.begin());
 }
 
 bool FetchSession::Note(Entry& entry, const FetchedPartition& answer) {

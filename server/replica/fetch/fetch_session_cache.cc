@@ -17,7 +17,8 @@ namespace {
 // A session is safe from eviction for this long after its creation or its last use.
 constexpr std::chrono::minutes kSafeFromEviction{2};
 
-// A partition in a session takes 200 bytes, and all of them a sixteenth of the memory at most.
+// A partition in a session takes 200 bytes, and all of them a sixteenth of the memory at most. An
+// idle one takes twice as much.
 constexpr std::size_t kMemoryPerPartition = std::size_t{16} * 200;
 
 }  // namespace
@@ -47,17 +48,17 @@ FetchScope FetchSessionCache::BeginIncremental(const FetchSessionRequest& reques
     const auto found = slots_.find(request.session_id);
     if (found == slots_.end()) return {.error = ErrorCode::kFetchSessionIdNotFound, .targets = {}};
     slot = found->second;
-    if (!slot->is_large) return Settle(*slot, Continue(slot->session, request));
+    if (!slot->is_large) return Settle(*slot, Continue(*slot, request));
   }
   const MutexLock session_lock(slot->mutex);
-  FetchScope scope = Continue(slot->session, request);
+  FetchScope scope = Continue(*slot, request);
   const MutexLock lock(mutex_);
   return Settle(*slot, std::move(scope));
 }
 
 FetchScope FetchSessionCache::Settle(Slot& slot, FetchScope scope) {
   const std::int32_t id = slot.session.id();
-  const std::size_t size = scope.targets.size();
+  const std::size_t size = scope.size();
   if (scope.error != ErrorCode::kNone || !slots_.contains(id)) return scope;
   if (size == 0) {
     Remove(id);
@@ -70,7 +71,8 @@ FetchScope FetchSessionCache::Settle(Slot& slot, FetchScope scope) {
   return scope;
 }
 
-FetchScope FetchSessionCache::Continue(FetchSession& session, const FetchSessionRequest& request) {
+FetchScope FetchSessionCache::Continue(Slot& slot, const FetchSessionRequest& request) const {
+  FetchSession& session = slot.session;
   if (session.epoch() != request.session_epoch) {
     return {.error = ErrorCode::kInvalidFetchSessionEpoch, .targets = {}};
   }
@@ -78,17 +80,51 @@ FetchScope FetchSessionCache::Continue(FetchSession& session, const FetchSession
     return {.error = ErrorCode::kFetchSessionTopicIdError, .targets = {}};
   }
   session.Update(request.wanted, request.forgotten);
+  session.AdvanceEpoch();  // also if it ends, for a request that this one overtakes
   if (session.size() == 0) return {.naming = request.naming, .targets = {}};
-  session.AdvanceEpoch();
-  return {.kind = FetchScope::Kind::kIncremental,
-          .naming = request.naming,
-          .session_id = session.id(),
-          .next_epoch = session.epoch(),
-          .targets = session.Targets()};
+  FetchScope scope{.kind = FetchScope::Kind::kIncremental,
+                   .naming = request.naming,
+                   .session_id = session.id(),
+                   .next_epoch = session.epoch(),
+                   .targets = {}};
+  ListTargets(slot, Activation::kNoticed, scope);
+  return scope;
+}
+
+void FetchSessionCache::ListTargets(Slot& slot, Activation which, FetchScope& scope) const {
+  FetchSession& session = slot.session;
+  const TimePoint now = clock_.Now();
+  if (which == Activation::kAll || now >= slot.idle_until) {
+    session.ActivateAll();
+    slot.idle_until = now + kIdleMax;
+  } else {
+    session.ActivateNoticed();
+  }
+  scope.targets = session.Targets();
+  scope.idle = {session.size() - scope.targets.size(), session.notices(), slot.idle_until};
+}
+
+void FetchSessionCache::Activate(FetchScope& scope, Activation which) {
+  if (std::exchange(scope.idle, {}).count == 0) return;
+  scope.targets.clear();
+  scope.error = ErrorCode::kFetchSessionIdNotFound;
+  SlotPtr slot;
+  {
+    const MutexLock lock(mutex_);
+    const auto found = slots_.find(scope.session_id);
+    if (found == slots_.end() || !found->second->is_large) return;
+    slot = found->second;
+  }
+  const MutexLock session_lock(slot->mutex);
+  const bool is_latest = slot->session.epoch() == scope.next_epoch;
+  scope.error = is_latest ? ErrorCode::kNone : ErrorCode::kInvalidFetchSessionEpoch;
+  if (is_latest) ListTargets(*slot, which, scope);
 }
 
 FetchSessionAnswer FetchSessionCache::End(const FetchScope& scope,
-                                          std::span<const FetchedPartition> answers) {
+                                          std::span<const FetchedPartition> answers,
+                                          FetchSession::IdleLogs idle_logs) {
+  if (scope.error != ErrorCode::kNone) return {.error = scope.error, .must_send = {}};
   if (scope.kind == FetchScope::Kind::kSessionless) return {.must_send = {}};
   if (scope.kind == FetchScope::Kind::kNewSession) {
     return {.session_id = Open(scope, answers), .must_send = {}};
@@ -104,16 +140,17 @@ FetchSessionAnswer FetchSessionCache::End(const FetchScope& scope,
     large = found->second;
   }
   const MutexLock session_lock(large->mutex);
-  return Answer(large->session, scope, answers);
+  return Answer(large->session, scope, answers, idle_logs);
 }
 
 FetchSessionAnswer FetchSessionCache::Answer(FetchSession& session, const FetchScope& scope,
-                                             std::span<const FetchedPartition> answers) {
+                                             std::span<const FetchedPartition> answers,
+                                             FetchSession::IdleLogs idle_logs) {
   if (session.epoch() != scope.next_epoch) {
     // Another request of the session overtook this one.
     return {.error = ErrorCode::kInvalidFetchSessionEpoch, .must_send = {}};
   }
-  return {.session_id = scope.session_id, .must_send = session.NoteAnswers(answers)};
+  return {.session_id = scope.session_id, .must_send = session.NoteAnswers(answers, idle_logs)};
 }
 
 std::size_t FetchSessionCache::size() const {
@@ -180,7 +217,7 @@ void FetchSessionCache::Touch(Slot& slot, std::size_t size) {
   partitions_ = partitions_ - slot.size + size;
   slot.size = size;
   if (slot.used - slot.created > kSafeFromEviction) by_size_.emplace(slot.size, id);
-  slot.is_large = slot.is_large || size > limits::kElementsOnLoopMax;
+  slot.is_large = slot.is_large || size >= kLargeSession;
 }
 
 FetchSessionCache::SlotPtr FetchSessionCache::Remove(std::int32_t id) {

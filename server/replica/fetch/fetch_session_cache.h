@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -45,6 +46,19 @@ struct FetchScope {
   std::int32_t session_id = kNoFetchSession;
   std::int32_t next_epoch = kFinalFetchEpoch;  // of the session while this request is served
   std::vector<FetchTarget> targets;
+
+  // The session's idle partitions, which `targets` lacks.
+  struct Idle {
+    std::size_t count = 0;
+    std::shared_ptr<LogNotices> notices{};  // null if there are none
+    // When all are to be read again: no log reports a revoked ACL or a new log start offset.
+    TimePoint until{};
+
+    bool IsDue(TimePoint now) const { return now >= until || !notices->empty(); }
+  };
+  Idle idle{};
+
+  std::size_t size() const { return targets.size() + idle.count; }
 };
 
 // How a fetch is to be answered.
@@ -62,6 +76,10 @@ struct FetchSessionAnswer {
 // Lock order: a session's mutex, then the cache's.
 class FetchSessionCache {
  public:
+  // Only a session of so many partitions has idle ones.
+  static constexpr std::size_t kLargeSession = 16;
+  static constexpr std::chrono::milliseconds kIdleMax{500};
+
   FetchSessionCache(std::size_t slots, Clock& clock,
                     std::size_t partitions_max = limits::kFetchSessionPartitionsMax);
   ~FetchSessionCache();
@@ -71,8 +89,13 @@ class FetchSessionCache {
 
   // Closes what Begin opened: opens the new session or picks what changed since the last answer.
   // `answers[i]` belongs to `scope.targets[i]`.
-  FetchSessionAnswer End(const FetchScope& scope, std::span<const FetchedPartition> answers)
-      EXCLUDES(mutex_);
+  FetchSessionAnswer End(const FetchScope& scope, std::span<const FetchedPartition> answers,
+                         FetchSession::IdleLogs idle_logs = {}) EXCLUDES(mutex_);
+
+  // Adds idle partitions to `scope.targets`: those with news, or all. If the session is gone or the
+  // request was overtaken, `scope` gets an error and has no targets.
+  enum class Activation : std::uint8_t { kNoticed, kAll };
+  void Activate(FetchScope& scope, Activation which) EXCLUDES(mutex_);
 
   // Followers have sessions of their own kind, which nobody takes from them.
   ReplicaFeeds& replica_feeds() { return *replica_feeds_; }
@@ -91,6 +114,7 @@ class FetchSessionCache {
   struct Slot {
     Slot(std::int32_t id, TopicNaming naming) : session(id, naming) {}
     FetchSession session;
+    TimePoint idle_until;  // guarded like `session`
     Mutex mutex;
     bool is_large = false;
     TimePoint created;
@@ -100,9 +124,11 @@ class FetchSessionCache {
   using SlotPtr = std::shared_ptr<Slot>;  // to be destroyed without the mutex
   using Slots = std::unordered_map<std::int32_t, SlotPtr>;
 
-  static FetchScope Continue(FetchSession& session, const FetchSessionRequest& request);
+  FetchScope Continue(Slot& slot, const FetchSessionRequest& request) const;
+  void ListTargets(Slot& slot, Activation which, FetchScope& scope) const;
   static FetchSessionAnswer Answer(FetchSession& session, const FetchScope& scope,
-                                   std::span<const FetchedPartition> answers);
+                                   std::span<const FetchedPartition> answers,
+                                   FetchSession::IdleLogs idle_logs = {});
   FetchScope BeginIncremental(const FetchSessionRequest& request) EXCLUDES(mutex_);
   // What a request has made of its session, which may have lost its last partition, or have become
   // too large for the cache.

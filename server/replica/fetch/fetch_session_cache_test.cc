@@ -9,6 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "server/base/limits.h"
+#include "server/testing/fake_partition_log.h"
 
 namespace gneiss::server {
 namespace {
@@ -241,6 +242,84 @@ TEST_F(FetchSessionCacheTest, ASessionEvictedWhileItsFetchIsParkedStillAnswers) 
   EXPECT_EQ(answer.session_id, parked);
   EXPECT_TRUE(answer.must_send.empty());
   EXPECT_EQ(Next(parked, 2).error, ErrorCode::kFetchSessionIdNotFound);
+}
+
+class IdlePartitionsTest : public FetchSessionCacheTest {
+ protected:
+  using Activation = FetchSessionCache::Activation;
+  static constexpr std::size_t kCount = 1000;
+
+  IdlePartitionsTest() {
+    for (const FetchTarget& target : Targets(kCount))
+      logs_.push_back(
+          std::make_shared<testing::FakePartitionLog>(TopicPartition{"t", target.partition}));
+    MakeIdle(Next(id_, 1));
+  }
+  void MakeIdle(const FetchScope& scope) {
+    std::vector<std::shared_ptr<engine::PartitionLog>> logs;
+    logs.reserve(scope.targets.size());
+    for (const FetchTarget& target : scope.targets)
+      logs.push_back(logs_.at(static_cast<std::size_t>(target.partition.value())));
+    EXPECT_EQ(cache_.End(scope, Answers(scope), logs).error, ErrorCode::kNone);
+  }
+
+  std::vector<std::shared_ptr<testing::FakePartitionLog>> logs_;
+  const std::int32_t id_ = Open(kCount);
+};
+
+TEST_F(IdlePartitionsTest, AFetchVisitsOnlyThoseWithNews) {
+  logs_[7]->Put();
+  FetchScope scope = Next(id_, 2);
+  ASSERT_EQ(scope.targets.size(), 1U);
+  EXPECT_EQ(cache_.metrics().partitions, kCount);
+  int wake_ups = 0;
+  scope.idle.notices->Watch([&] { ++wake_ups; });
+  EXPECT_FALSE(scope.idle.IsDue(clock_.Now()));
+  logs_[3]->Put();
+  logs_[5]->Close();
+  EXPECT_EQ(wake_ups, 1);
+  EXPECT_TRUE(scope.idle.IsDue(clock_.Now()));
+  cache_.Activate(scope, Activation::kNoticed);
+  ASSERT_EQ(scope.targets.size(), 3U);
+  EXPECT_EQ(scope.targets[0].partition, PartitionId(7));
+  EXPECT_EQ(scope.targets[1].partition, PartitionId(3));
+  MakeIdle(scope);
+  EXPECT_EQ(Next(id_, 3).targets.size(), 3U) << "news from before the watch count too";
+}
+
+TEST_F(IdlePartitionsTest, AllAreVisitedRegularly) {
+  clock_.Advance(FetchSessionCache::kIdleMax);
+  const FetchScope scope = Next(id_, 2);
+  EXPECT_EQ(scope.targets.size(), kCount);
+  EXPECT_EQ(logs_[0]->watchers(), 0U);
+  MakeIdle(scope);
+  EXPECT_TRUE(Next(id_, 3).targets.empty());
+}
+
+TEST_F(IdlePartitionsTest, TheClientMayNameOrForgetThem) {
+  logs_[2]->Put();
+  const FetchTopicPtr topic = Targets(1)[0].topic;
+  const FetchScope scope =
+      cache_.Begin({.session_id = id_,
+                    .session_epoch = 2,
+                    .wanted = Targets(1),
+                    .forgotten = {{topic, PartitionId(1)}, {topic, PartitionId(2)}}});
+  ASSERT_EQ(scope.targets.size(), 1U);
+  EXPECT_EQ(scope.targets[0].partition, PartitionId(0));
+  EXPECT_EQ(scope.size(), kCount - 2);
+  EXPECT_EQ(logs_[0]->watchers() + logs_[1]->watchers(), 0U);
+}
+
+TEST_F(IdlePartitionsTest, AnOvertakenRequestAndAClosedSessionLeaveNothing) {
+  FetchScope overtaken = Next(id_, 2), latest = Next(id_, 3);
+  cache_.Activate(overtaken, Activation::kAll);
+  EXPECT_EQ(cache_.End(overtaken, {}).error, ErrorCode::kInvalidFetchSessionEpoch);
+  EXPECT_EQ(logs_[0]->watchers(), 1U);
+  EXPECT_EQ(logs_[0].use_count(), 1);
+  Next(id_, kFinalFetchEpoch);
+  EXPECT_EQ(logs_[0]->watchers(), 0U);
+  cache_.Activate(latest, Activation::kAll);
+  EXPECT_EQ(cache_.End(latest, {}).error, ErrorCode::kFetchSessionIdNotFound);
 }
 
 }  // namespace
