@@ -26,6 +26,7 @@ gneiss_test(server_net_test
   SOURCES bad_input_test.cc
           connection_counts_test.cc connection_test.cc fragment_writer_test.cc handshakes_test.cc
           listener_set_test.cc listener_test.cc listening_sockets_test.cc memory_budget_test.cc
+          loop_choice_test.cc
           response_queue_test.cc slow_reader_test.cc tls_test.cc work_loops_test.cc
           proxy_protocol_test.cc write_backlogs_test.cc
   DEPS gneiss_server_testing)

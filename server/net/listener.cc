@@ -19,6 +19,7 @@
 #include "server/base/address_text.h"
 #include "server/base/limits.h"
 #include "server/net/dispatch/api_server.h"
+#include "server/net/loop_choice.h"
 #include "server/net/proxy_protocol.h"
 #include "server/quota/client_quotas.h"
 #include "server/security/certificate_hosts.h"
@@ -174,7 +175,9 @@ asio::awaitable<void> Listener::AcceptLoop(std::shared_ptr<Listener> self, Accep
 }
 
 asio::awaitable<void> Listener::AcceptOne(Acceptor& acceptor) {
-  LoopWithConnections& target = *loops_[next_loop_++ % loops_.size()];
+  std::vector<std::int64_t> open(loops_.size());
+  for (std::size_t i = 0; i < open.size(); ++i) open[i] = loops_[i]->assigned;
+  LoopWithConnections& target = *loops_[ChooseLoop(open, next_loop_)];
   auto [error, socket] =
       co_await acceptor.async_accept(target.loop.context(), asio::as_tuple(asio::use_awaitable));
   if (!error) {
@@ -333,12 +336,14 @@ void Listener::LetIn(tcp::socket socket, LoopWithConnections& target, const tcp:
     return;
   }
   SetOptions(socket);
-  auto on_closed = [&counts = counts_, listener = options_.listen.name, ip] {
+  auto on_closed = [&counts = counts_, &target, listener = options_.listen.name, ip] {
+    --target.assigned;
     counts.Remove(listener, ip);
   };
   services_.serve({std::move(socket), Describe(peer, local), HostAndPort(ip, peer.port()),
                    security(), number_, std::move(on_closed)},
                   target);
+  ++target.assigned;
 }
 
 // Those that try again at once are slowed down by it.

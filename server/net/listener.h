@@ -33,6 +33,7 @@ struct LoopWithConnections {
   LoopWithConnections(std::string name, std::span<const ServedApi> apis)
       : metrics(apis), loop(std::move(name)) {}
 
+  std::atomic<std::int64_t> assigned = 0;  // open connections, also those not yet started
   LoopMetrics metrics;
   EventLoop loop;
   ConnectionSet connections;
