@@ -258,13 +258,16 @@ class PartitionQuery {
   const PartitionFinder& finder_;
 };
 
-// How often each partition of a topic is named.
+// How often each partition of a topic is named. Empty if each is named once.
 std::unordered_map<std::int32_t, int> CountPartitions(
     const ListOffsetsRequest::ListOffsetsTopic& topic) {
+  std::vector<std::int32_t> indexes;
+  indexes.reserve(topic.partitions.size());
+  for (const auto& partition : topic.partitions) indexes.push_back(partition.partition_index);
+  std::ranges::sort(indexes);
   std::unordered_map<std::int32_t, int> counts;
-  for (const ListOffsetsRequest::ListOffsetsPartition& partition : topic.partitions) {
-    ++counts[partition.partition_index];
-  }
+  if (std::ranges::adjacent_find(indexes) == indexes.end()) return counts;
+  for (const std::int32_t index : indexes) ++counts[index];
   return counts;
 }
 
@@ -278,11 +281,11 @@ std::vector<Search> Answers(const PartitionQuery& query, const ListOffsetsReques
     topic_answer.partitions.reserve(topic.partitions.size());  // searches point into it
     std::unordered_map<std::int32_t, int> counts = CountPartitions(topic);
     for (const ListOffsetsRequest::ListOffsetsPartition& partition : topic.partitions) {
-      int& count = counts[partition.partition_index];
+      const int count = counts.empty() ? 1 : std::exchange(counts[partition.partition_index], 0);
       if (count == 0) continue;  // answered already
       OffsetAnswer& answer = topic_answer.partitions.emplace_back();
       answer.partition_index = partition.partition_index;
-      if (std::exchange(count, 0) > 1) {
+      if (count > 1) {
         answer.error_code = ToWire(ErrorCode::kInvalidRequest);
         continue;
       }

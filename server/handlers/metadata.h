@@ -25,6 +25,8 @@ struct MetadataHandler {
   using Request = protocol::MetadataRequest;
   using Response = protocol::MetadataResponse;
   static boost::asio::awaitable<Response> Handle(RequestContext& ctx, Request request);
+  // Keeps memory of an encoded response for this thread's next one.
+  static void Recycle(Response& response);
 };
 
 }  // namespace gneiss::server

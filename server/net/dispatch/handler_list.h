@@ -18,7 +18,9 @@ boost::asio::awaitable<Status> Serve(RequestContext& ctx, wire::Reader in, wire:
   in = wire::Reader(SharedBytes());  // the handler may wait for long, and not need the frame
   typename H::Response response = co_await H::Handle(ctx, std::move(request));
   if (ctx.has_left_loop()) co_return Status();
-  co_return EncodeResponse(ctx, response, out);
+  Status encoded = EncodeResponse(ctx, response, out);
+  if constexpr (requires { H::Recycle(response); }) H::Recycle(response);
+  co_return encoded;
 }
 
 // Old librdkafka looks for Produce from version 0 on before it uses a newer one, so Kafka

@@ -59,10 +59,12 @@ PartitionLookup PartitionFinder::FindInEpoch(std::string_view topic, PartitionId
                                              LeaderEpoch asked) const {
   PartitionLookup found = Find(topic, partition);
   const bool is_led_elsewhere = found.error == ErrorCode::kNotLeaderOrFollower;
-  const PartitionPtr replica = is_led_elsewhere ? Replica(topic, partition) : found.partition;
+  const PartitionPtr followed = is_led_elsewhere ? Replica(topic, partition) : nullptr;
+  const PartitionPtr& replica = is_led_elsewhere ? followed : found.partition;
   if (replica == nullptr) return found;
   const ErrorCode wrong = CheckLeaderEpoch(*replica, asked);
-  return wrong == ErrorCode::kNone ? found : PartitionLookup{nullptr, wrong};
+  if (wrong != ErrorCode::kNone) return {nullptr, wrong};
+  return found;
 }
 
 PartitionLookup PartitionFinder::FindIn(const TopicImage* topic, PartitionId partition) const {
