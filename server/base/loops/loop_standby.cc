@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kStandbyCheckInterval{10}, kHandBackInterval{2};
 // After this many checks without a write, the thread sleeps until the next one.
-constexpr int kIdleChecksMax = 20;
+constexpr int kIdleChecksMax = 2;
 
 }  // namespace
 
