@@ -17,6 +17,7 @@
 #include "server/base/limits.h"
 #include "server/config/config_schema.h"
 #include "server/config/effective_config.h"
+#include "server/handlers/common/repeated_partitions.h"
 #include "server/handlers/common/upstream_lookup.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
@@ -261,13 +262,10 @@ class PartitionQuery {
 // How often each partition of a topic is named. Empty if each is named once.
 std::unordered_map<std::int32_t, int> CountPartitions(
     const ListOffsetsRequest::ListOffsetsTopic& topic) {
-  std::vector<std::int32_t> indexes;
-  indexes.reserve(topic.partitions.size());
-  for (const auto& partition : topic.partitions) indexes.push_back(partition.partition_index);
-  std::ranges::sort(indexes);
+  using Asked = ListOffsetsRequest::ListOffsetsPartition;
+  if (!RepeatsPartition(topic.partitions, &Asked::partition_index)) return {};
   std::unordered_map<std::int32_t, int> counts;
-  if (std::ranges::adjacent_find(indexes) == indexes.end()) return counts;
-  for (const std::int32_t index : indexes) ++counts[index];
+  for (const Asked& partition : topic.partitions) ++counts[partition.partition_index];
   return counts;
 }
 

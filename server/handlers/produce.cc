@@ -21,11 +21,13 @@
 #include "protocol/base/big_endian.h"
 #include "protocol/records/record_batch.h"
 #include "protocol/records/validate.h"
+#include "protocol/wire/reader.h"
 #include "server/base/error_mapping.h"
 #include "server/base/limits.h"
 #include "server/base/loops/commit_relay.h"
 #include "server/base/loops/completions.h"
 #include "server/handlers/common/loop_share.h"
+#include "server/handlers/common/repeated_partitions.h"
 #include "server/handlers/common/replica_wait.h"
 #include "server/handlers/produce_answer.h"
 #include "server/handlers/produce_batch.h"
@@ -111,12 +113,7 @@ bool IsTransactional(const ProduceRequest& request) {
 
 // Of the entries that name one partition only the last counts.
 void DropReplaced(std::vector<ProduceRequest::PartitionProduceData>& entries) {
-  if (entries.size() < 2) return;
-  std::vector<std::int32_t> indexes;
-  indexes.reserve(entries.size());
-  for (const ProduceRequest::PartitionProduceData& entry : entries) indexes.push_back(entry.index);
-  std::ranges::sort(indexes);
-  if (std::ranges::adjacent_find(indexes) == indexes.end()) return;
+  if (!RepeatsPartition(entries, &ProduceRequest::PartitionProduceData::index)) return;
   std::unordered_set<std::int32_t> seen;
   std::vector<ProduceRequest::PartitionProduceData> kept;
   for (auto entry = entries.rbegin(); entry != entries.rend(); ++entry) {
