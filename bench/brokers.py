@@ -20,6 +20,7 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import Protocol
 
 import machine
+from harness import java_programs, packages
 from harness.ports import free_port
 from harness.process import Process
 from harness.waiting import wait_until
@@ -226,6 +227,15 @@ def load(program: str, broker: Loaded, **workload: object) -> Figures:
         sys.exit(f"{' '.join(arguments)} on {broker.name}:\n{ended.stderr}")
     figures: Figures = json.loads(ended.stdout.splitlines()[-1])
     return figures
+
+
+def java_load(work_dir: str, name: str, *jvm_options: str) -> Command:
+    """Compiles bench/NAME.java with Kafka's clients. Returns the command that runs it."""
+    archives = packages.classpath(work_dir, ROOT / "compat-tests/kafka/pom.xml")
+    classes = pathlib.Path(work_dir, f"{name}-classes")
+    java_programs.compile_into(classes, archives, [ROOT / f"bench/{name}.java"])
+    options = ["-Xmx1g", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error", *jvm_options]
+    return ["java", *options, "-cp", f"{classes}{os.pathsep}{archives}", name]
 
 
 def flag_parser(doc: str, rounds: int = 3) -> argparse.ArgumentParser:

@@ -16,7 +16,6 @@ import argparse
 import contextlib
 import itertools
 import os
-import pathlib
 import subprocess
 import sys
 import time
@@ -26,7 +25,7 @@ from typing import NamedTuple
 import brokers
 import raw_client
 from brokers import ROOT, Broker, Command, Figures
-from harness import java_programs, packages, share
+from harness import share
 from harness.wire import WireClient
 from warm_up import Window, compiler_seconds, is_warm
 
@@ -102,12 +101,8 @@ class Workers:
 
 @contextlib.contextmanager
 def start_workers(flags: argparse.Namespace, broker: Broker, backlog: int) -> Iterator[Workers]:
-    archives = packages.classpath(flags.work_dir, ROOT / "compat-tests/kafka/pom.xml")
-    classes = pathlib.Path(flags.work_dir, "share-load-classes")
-    java_programs.compile_into(classes, archives, [ROOT / "bench/ShareLoad.java"])
-    command = ["java", "-Xmx1g", "-XX:+UseParallelGC", "-cp", f"{classes}{os.pathsep}{archives}"]
-    command += ["-Dorg.slf4j.simpleLogger.defaultLogLevel=error"]
-    command += ["ShareLoad", f"127.0.0.1:{broker.port}", TOPIC]
+    command = brokers.java_load(flags.work_dir, "ShareLoad", "-XX:+UseParallelGC")
+    command += [f"127.0.0.1:{broker.port}", TOPIC]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as jvm:
         yield Workers(jvm, broker, backlog)
 

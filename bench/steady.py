@@ -16,7 +16,6 @@ import argparse
 import contextlib
 import json
 import os
-import pathlib
 import resource
 import subprocess
 import sys
@@ -26,7 +25,6 @@ import brokers
 import machine
 from brokers import ROOT, Broker, Command, Figures, PeakMemory, proc_value
 from combined_nodes import CombinedNodes
-from harness import java_programs, packages
 
 TOPIC, IDLE_TOPIC = "steady", "idle"
 RECORD_BYTES = 1000
@@ -96,14 +94,6 @@ def run_single(flags: argparse.Namespace, command: Command, directory: str) -> F
         broker.kill()
 
 
-def java_load(flags: argparse.Namespace) -> Command:
-    archives = packages.classpath(flags.work_dir, ROOT / "compat-tests/kafka/pom.xml")
-    classes = pathlib.Path(flags.work_dir, "steady-load-classes")
-    java_programs.compile_into(classes, archives, [ROOT / "bench/SteadyLoad.java"])
-    options = ["-Xmx1g", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error"]
-    return ["java", *options, "-cp", f"{classes}{os.pathsep}{archives}", "SteadyLoad"]
-
-
 def run_replicated(flags: argparse.Namespace, command: Command, directory: str) -> Figures:
     topics = {TOPIC: flags.partitions}
     if flags.idle_partitions:
@@ -116,7 +106,7 @@ def run_replicated(flags: argparse.Namespace, command: Command, directory: str) 
         cluster.wait_until_in_sync()
         for topic, partitions in topics.items():
             cluster.create([topic], partitions)
-        load = [*java_load(flags), f"127.0.0.1:{cluster.port}"]
+        load = [*brokers.java_load(flags.work_dir, "SteadyLoad"), f"127.0.0.1:{cluster.port}"]
         load += map(str, [rate, flags.warm_up_seconds, flags.seconds, *topics])
         with subprocess.Popen(load, stdout=subprocess.PIPE, text=True) as jvm:
             assert jvm.stdout is not None
