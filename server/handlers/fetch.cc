@@ -251,14 +251,29 @@ bool HasRecords(const Look& look) {
                              [](const auto& answer) { return answer.view.bytes > 0; });
 }
 
+// Whether the response has no room for some partition that has records.
+bool LeavesOutRecords(const Look& look, FetchBound bound) {
+  for (std::size_t i = 0; i < look.answers.size(); ++i) {
+    const FetchedPartition& answer = look.answers[i];
+    const Offset end =
+        bound == FetchBound::kLastStableOffset ? answer.last_stable_offset : answer.high_watermark;
+    if (answer.view.bytes == 0 && answer.preferred_replica < BrokerId(0) &&
+        look.items[i].target->fetch_offset < end)
+      return true;
+  }
+  return false;
+}
+
 // The logs that a session is to watch in place of reading them. That pays only while records flow
-// and any of them completes a fetch.
+// and any of them completes a fetch. Beside a backlog, a partition has to keep its place in the
+// order, or its next record would wait for all the others' turns.
 std::vector<std::shared_ptr<engine::PartitionLog>> IdleLogsOf(const Look& look,
                                                               const FetchScope& scope,
                                                               const Terms& terms) {
   if (scope.kind != FetchScope::Kind::kIncremental ||
       scope.size() < FetchSessionCache::kLargeSession || terms.bytes_min > 1 ||
-      terms.limits.bound == FetchBound::kLogEnd || look.has_copies || !HasRecords(look))
+      terms.limits.bound == FetchBound::kLogEnd || look.has_copies || !HasRecords(look) ||
+      LeavesOutRecords(look, terms.limits.bound))
     return {};
   std::vector<std::shared_ptr<engine::PartitionLog>> logs(look.items.size());
   for (std::size_t i = 0; i < logs.size(); ++i) {

@@ -477,6 +477,22 @@ TEST_P(IdleFetchTest, EachRecordComesOnceWhetherTheFetchWaitsOrNot) {
   }
 }
 
+TEST_P(IdleFetchTest, AQuietPartitionIsServedBeforeThoseWithABacklog) {
+  constexpr int kQuiet = 30, kBacklogs = 4;
+  request_.max_bytes = 1;
+  for (int partition = 1; partition <= kBacklogs; ++partition) Append("wide", {"a"}, partition);
+  Name(kQuiet, 0);
+  for (int turn = 0; turn < 2 * kBacklogs; ++turn) {
+    Send(0);
+    const std::set<int> served = Receive();
+    ASSERT_EQ(served.size(), 1U);
+    Append("wide", {"a"}, *served.begin());
+  }
+  Append("wide", {"a"}, kQuiet);
+  Send(0);
+  EXPECT_EQ(Receive(), std::set{kQuiet});
+}
+
 TEST_P(IdleFetchTest, AResponseWithoutRecordsReportsOnIdlePartitionsToo) {
   Append("wide", {"a"}, 1);
   Send(60'000);
