@@ -17,9 +17,9 @@ namespace {
 // A session is safe from eviction for this long after its creation or its last use.
 constexpr std::chrono::minutes kSafeFromEviction{2};
 
-// A partition in a session takes 200 bytes, and all of them a sixteenth of the memory at most. An
-// idle one takes twice as much.
-constexpr std::size_t kMemoryPerPartition = std::size_t{16} * 200;
+// A partition in a session takes 200 bytes, or 400 while it is idle, and all of them a sixteenth of
+// the memory at most.
+constexpr std::size_t kMemoryPerPartition = std::size_t{16} * 400;
 
 }  // namespace
 
