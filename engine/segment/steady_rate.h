@@ -4,6 +4,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstddef>
+#include <utility>
 
 #include "protocol/base/clock.h"
 
@@ -12,7 +13,7 @@ namespace gneiss::engine {
 // SteadyRate recognizes a partition that is written to all the time, if only a little. Segments pay
 // off for it at a far lower rate than for a burst, which would leave only a small file.
 // It takes less to stay steady than to become so, since each change also leaves a small file.
-// Threads: one for Add, Exclude and Reset, another for the rest.
+// Threads: one for Add, Exclude, NoteSync and Reset, another for the rest.
 class SteadyRate {
  public:
   static constexpr int kChecksPerWindow = 6;
@@ -48,6 +49,12 @@ class SteadyRate {
     if (ticks_ > 0 || is_steady()) Reset();
   }
 
+  // An fsync that was asked for. A rare one, as before an upload, costs little.
+  void NoteSync(TimePoint now, const Terms& terms) {
+    const TimePoint window_end = now + (kChecksPerWindow * terms.check_interval);
+    if (now < std::exchange(sync_is_rare_from_, window_end)) Exclude(now, terms);
+  }
+
   void Reset() {
     ticks_ = 0;
     checks_left_ = 0;
@@ -60,7 +67,7 @@ class SteadyRate {
  private:
   static constexpr int kTicksPerCheck = 10, kTicksToBegin = 8, kTicksToStay = 3;
 
-  TimePoint began_{}, tick_began_{}, excluded_until_{};
+  TimePoint began_{}, tick_began_{}, excluded_until_{}, sync_is_rare_from_{};
   std::size_t bytes_ = 0;
   int ticks_ = 0;  // of the window that have had a write
   std::atomic<int> checks_left_ = 0;

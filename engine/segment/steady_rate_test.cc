@@ -40,6 +40,14 @@ TEST_F(SteadyRateTest, ARateThatIsTooLowToBeginIsEnoughToStay) {
   EXPECT_LT(Write(100, 1, 600), 140);
 }
 
+TEST_F(SteadyRateTest, OnlyAFrequentFsyncExcludes) {
+  for (const int seconds : {600, 61, 59}) {
+    Write(5000, 1, seconds);
+    rate_.NoteSync(TimePoint(std::chrono::seconds(second_)), kTerms);
+    EXPECT_EQ(rate_.is_steady(), seconds > 60);
+  }
+}
+
 TEST_F(SteadyRateTest, AnExclusionLastsTenMinutes) {
   Write(5000, 1, 20);
   rate_.Exclude(TimePoint(std::chrono::seconds(second_)), kTerms);

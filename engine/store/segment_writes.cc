@@ -62,7 +62,7 @@ bool SegmentWrites::Take(Commit& commit, TimePoint now, std::vector<format::Stat
   if (!commit.batch) {
     if (commit.syncs_segments) {
       awaited_.push_back(family);
-      if (commit.facts.empty()) list.rate().Exclude(now, options_.steady);  // for a transaction
+      if (commit.facts.empty()) list.rate().NoteSync(now, options_.steady);
     }
     if (!list.segmented()) return false;
     std::vector<format::StateFact>& written = ShareOf(family).written;
