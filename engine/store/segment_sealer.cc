@@ -373,13 +373,15 @@ void SegmentSealer::BringBackQuiet(const Families& families) {
     if (back) back = std::move(some);
   };
   for (Families left = wanted; !left.empty() && !IsStopping();) bring_back_some(left);
-  // Thousands take minutes, and MakeRoom cannot wait for that.
+  // Thousands take minutes. MakeRoom cannot wait for that, nor can full and old segments.
+  const TimePoint next_look = Clock::System().Now() + options_.look_interval;
   const auto needs_room = [&] {
     return (ProcessMemory::Own().IsShort() || directory_->needs_indexing()) &&
            !FullOf(families).empty();
   };
   while (!quiet.empty() && committer_.health() && !needs_room() && !IsStopping()) {
     bring_back_some(quiet);
+    if (Clock::System().Now() >= next_look) break;
   }
   if (back) return;
   LOG(WARNING) << "partitions stay segmented for now error=" << back.error().detail;
