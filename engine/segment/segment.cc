@@ -90,7 +90,7 @@ rocksdb::IOStatus Segment::AppendToFile(std::string_view text) {
   if (written_ > allocated_) {
     const std::uint64_t least =
         allocates_sparingly_ || directory_->crowded() ? kAllocatedMinOfThousands : kAllocatedMin;
-    const auto most = static_cast<std::uint64_t>(directory_->SegmentBytesMax() / kAllocationSteps);
+    const auto most = static_cast<std::uint64_t>(directory_->BusyLimits().bytes / kAllocationSteps);
     const std::uint64_t ahead = std::max(least, std::min(allocated_, most));
     const std::uint64_t end = std::max(written_, allocated_ + ahead);
     // Where it cannot be done, appending does it.

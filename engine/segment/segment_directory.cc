@@ -230,22 +230,26 @@ SegmentDirectory::Seat SegmentDirectory::SeatOf(const Count& taken) {
   return Seat(nullptr, [taken](void*) { --*taken; });
 }
 
-std::int64_t SegmentDirectory::SegmentBytesMax() const {
-  const std::int64_t most = open_bytes_max_ / std::max(seats_taken_->load(), 1);
-  return std::clamp(most / kOpenBytesShare, std::min(kSegmentBytesLeast, most), kSegmentBytesMost);
+SegmentDirectory::Limits SegmentDirectory::LimitsAmong(int partitions) const {
+  constexpr std::int64_t kOpenBytesPerBatch = 4096;
+  constexpr std::size_t kBatchesMost = 1 << 18;
+  constexpr int kFactsOfAll = 300'000, kFactsLeast = 1024, kFactsMost = 16'384;
+  partitions = std::max(partitions, 1);
+  const std::int64_t share = open_bytes_max_ / partitions;
+  return {.bytes = std::clamp(share / kOpenBytesShare, std::min(kSegmentBytesLeast, share),
+                              kSegmentBytesMost),
+          .batches = std::clamp(static_cast<std::size_t>(share / kOpenBytesPerBatch),
+                                kSegmentBatchesLeast, kBatchesMost),
+          .facts = static_cast<std::size_t>(
+              std::clamp(kFactsOfAll / partitions, kFactsLeast, kFactsMost))};
 }
 
-std::size_t SegmentDirectory::SegmentBatchesMax() const {
-  constexpr std::int64_t kOpenBytesPerBatch = 4096, kLeast = kSegmentBatchesLeast, kMost = 1 << 18;
-  const std::int64_t share =
-      open_bytes_max_ / kOpenBytesPerBatch / std::max(seats_taken_->load(), 1);
-  return static_cast<std::size_t>(std::clamp(share, kLeast, kMost));
-}
-
-std::size_t SegmentDirectory::SteadyBatchesMax() const {
+SegmentDirectory::Limits SegmentDirectory::SteadyLimits() const {
   const auto seats = static_cast<std::size_t>(std::max(steady_seats_taken_->load(), 1));
-  return std::clamp(steady_memory_ / kMemoryPerBatch / seats, kSegmentBatchesLeast,
-                    SegmentBatchesMax());
+  Limits limits = LimitsAmong(*seats_taken_);
+  limits.batches =
+      std::clamp(steady_memory_ / kMemoryPerBatch / seats, kSegmentBatchesLeast, limits.batches);
+  return limits;
 }
 
 bool SegmentDirectory::admits_steady() const {
@@ -277,12 +281,6 @@ int SegmentDirectory::room_for_files() const {
 Status SegmentDirectory::SyncNames() {
   return FromRocks(names_->FsyncWithDirOptions(rocksdb::IOOptions(), nullptr, {}),
                    "sync " + path_.string());
-}
-
-std::size_t SegmentDirectory::SegmentFactsMax() const {
-  constexpr int kOfAll = 300'000, kLeast = 1024, kMost = 16'384;
-  return static_cast<std::size_t>(
-      std::clamp(kOfAll / std::max(seats_taken_->load(), 1), kLeast, kMost));
 }
 
 }  // namespace gneiss::engine

@@ -92,12 +92,15 @@ class SegmentDirectory {
   Seat TakeSteadySeat() const { return SeatOf(steady_seats_taken_); }
   // What the open segments of the store may hold together.
   void SetOpenBytesMax(std::int64_t bytes) { open_bytes_max_ = bytes; }
-  // However large segment.bytes may be: with many partitions each has less.
-  std::int64_t SegmentBytesMax() const;
-
-  // Likewise: each batch takes memory until its segment is ingested.
-  std::size_t SegmentBatchesMax() const;
-  std::size_t SteadyBatchesMax() const;
+  // When a segment is full. However large segment.bytes may be, with many partitions each has less.
+  // Until ingestion each batch takes 40 bytes of memory, and each fact 200.
+  struct Limits {
+    std::int64_t bytes;
+    std::size_t batches, facts;
+  };
+  // Steady partitions do not count here: small files of a high rate would all be merged.
+  Limits BusyLimits() const { return LimitsAmong(*seats_taken_ - *steady_seats_taken_); }
+  Limits SteadyLimits() const;
 
   // The bytes that a start would read: those of segments that no index covers.
   void AddUnindexed(std::int64_t bytes);
@@ -116,14 +119,12 @@ class SegmentDirectory {
   const std::string& session_id() const { return session_id_; }
   std::uint64_t NextFileNumber() { return ++file_number_; }
 
-  // A segment is full with this many facts: each takes 200 bytes of memory until ingestion.
-  std::size_t SegmentFactsMax() const;
-
  private:
   SegmentDirectory(std::filesystem::path path, std::shared_ptr<rocksdb::FileSystem> file_system);
   std::filesystem::path database() const { return path_.parent_path(); }
   std::filesystem::path LinkOf(const SegmentFile& file) const;
   static Seat SeatOf(const std::shared_ptr<std::atomic<int>>& taken);
+  Limits LimitsAmong(int partitions) const;
   void RemoveStrayIndexes() const;
   void RemoveLink(const SegmentFile& file);  // of a take-over that has failed
   WritableFile Counted(std::unique_ptr<rocksdb::FSWritableFile> file) const;

@@ -58,13 +58,19 @@ bool SegmentList::BecomesBusy(std::size_t bytes, TimePoint now, std::size_t busy
 void SegmentList::Begin(SegmentDirectory::Seat seat) {
   ++turn_;
   traffic_ = kUnjudged;  // the first look comes too soon
+  has_high_rate_ = !has_steady_seat();
   segmented_ = true;
   MutexLock lock(mutex_);
   seat_ = std::move(seat);
 }
 
-bool SegmentList::Publish(std::vector<format::StateFact> facts, std::int64_t bytes_max,
-                          std::size_t batches_max) {
+std::optional<std::size_t> SegmentList::TakeTraffic() {
+  const std::size_t traffic = traffic_.exchange(0);
+  return traffic < kUnjudged ? std::optional(traffic) : std::nullopt;
+}
+
+bool SegmentList::Publish(std::vector<format::StateFact> facts,
+                          const SegmentDirectory::Limits& limits) {
   const std::uint64_t before = open_->file_bytes();
   open_->Publish(std::move(facts));
   const std::uint64_t after = open_->file_bytes();
@@ -75,10 +81,10 @@ bool SegmentList::Publish(std::vector<format::StateFact> facts, std::int64_t byt
     with.push_back(open_);
     segments_ = std::make_shared<const Segments>(std::move(with));
   }
-  bytes_max = std::min(bytes_max, bytes_max_.load());
+  const std::int64_t bytes_max = std::min(limits.bytes, bytes_max_.load());
   const std::size_t batches = open_->batches();
   const bool makes_room = batches >= kBatchesWithoutHeadroom && ProcessMemory::Own().IsShort();
-  if (after < static_cast<std::uint64_t>(bytes_max) && batches < batches_max && !makes_room)
+  if (after < static_cast<std::uint64_t>(bytes_max) && batches < limits.batches && !makes_room)
     return true;
   open_->Rest();
   CloseOpen();

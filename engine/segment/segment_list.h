@@ -65,14 +65,17 @@ class SegmentList {
 
   bool segmented() const { return segmented_; }
   SteadyRate& rate() { return rate_; }
+  // It has enough traffic to keep its segments, steady or not, and then needs no steady seat.
+  bool has_high_rate() const { return segmented_ && has_high_rate_; }
+  void SetHighRate(bool has) { has_high_rate_ = has; }
 
   // ---- The committer's: its thread only ----
 
   // Counts a batch. Whether the partition is busy enough to become segmented.
   bool BecomesBusy(std::size_t bytes, TimePoint now, std::size_t busy_bytes);
-  // It keeps that seat until End.
+  // It keeps that seat until End, or until it has a high rate.
   bool has_steady_seat() const { return steady_seat_.has_value(); }
-  void SetSteadySeat(SegmentDirectory::Seat seat) { steady_seat_ = std::move(seat); }
+  void SetSteadySeat(std::optional<SegmentDirectory::Seat> seat) { steady_seat_ = std::move(seat); }
   void Begin(SegmentDirectory::Seat seat) EXCLUDES(mutex_);
   // What the same group had for memtables is there.
   void Began() { ++turn_; }
@@ -80,8 +83,8 @@ class SegmentList {
   const std::shared_ptr<Segment>& open() const { return open_; }
   void SetOpen(std::shared_ptr<Segment> segment) { open_ = std::move(segment); }
   // Readers may see what was appended. False: the segment is full, and none is open any more.
-  bool Publish(std::vector<format::StateFact> facts, std::int64_t bytes_max,
-               std::size_t batches_max) EXCLUDES(mutex_);
+  bool Publish(std::vector<format::StateFact> facts, const SegmentDirectory::Limits& limits)
+      EXCLUDES(mutex_);
   void CloseOpen();
   // Whether the next append finds its file open, and so needs no further file descriptor.
   bool has_descriptor() const { return has_descriptor_; }
@@ -107,8 +110,9 @@ class SegmentList {
   void ForgetFacts(const std::vector<format::StateFact>& written) EXCLUDES(mutex_);
   // RocksDB has these; or nobody wants them any more.
   void Remove(const Segments& gone) EXCLUDES(mutex_);
-  // Bytes written since the last call, and whether somebody asked for files.
-  std::size_t TakeTraffic() { return traffic_.exchange(0); }
+  // Bytes written since the last call; nothing if it has become segmented since.
+  std::optional<std::size_t> TakeTraffic();
+  // Whether somebody asked for files.
   bool TakeWish() { return files_wanted_.exchange(false); }
   // Nothing older is in a memtable. What was flushed before the partition became segmented, or in
   // that moment, does not count: to be asked for before a flush, and told after it.
@@ -137,6 +141,7 @@ class SegmentList {
   std::atomic<bool> hold_is_coming_{false};
   std::atomic<bool> files_wanted_{false};
   std::atomic<bool> segmented_{false};
+  std::atomic<bool> has_high_rate_{false};
   std::atomic<std::uint64_t> turn_{1};  // of memtables and segments
   std::atomic<std::uint64_t> flushed_in_{0};
   std::atomic<bool> dropped_{false};

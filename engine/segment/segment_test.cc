@@ -158,6 +158,16 @@ TEST_F(SegmentTest, ADamagedBlockIsRefusedWheneverSomebodyAsks) {
   }
 }
 
+TEST_F(SegmentTest, SteadyPartitionsDoNotShrinkTheSegmentsOfBusyOnes) {
+  std::vector seats{directory_->TakeSeat()};
+  const SegmentDirectory::Limits alone = directory_->BusyLimits();
+  for (int i = 0; i < 3000; ++i)
+    seats.insert(seats.end(), {directory_->TakeSeat(), directory_->TakeSteadySeat()});
+  EXPECT_EQ(directory_->BusyLimits().bytes, alone.bytes);
+  EXPECT_EQ(directory_->BusyLimits().batches, alone.batches);
+  EXPECT_LT(directory_->SteadyLimits().batches, alone.batches / 100);
+}
+
 TEST_F(SegmentTest, LoadingAheadFailsOnlyAtTheUnreadableBlock) {
   constexpr std::size_t kReadable = std::size_t{128} << 10;
   const auto segment = Make(3000);

@@ -86,6 +86,25 @@ TEST_F(SteadySegmentsTest, NotWhileRocksDbHasToHaveAllOfIt) {
   EXPECT_EQ(Segments(), 0U);
 }
 
+TEST_F(SteadySegmentsTest, OneWithAHighRateNeedsNoSteadySeat) {
+  Trickle(10);
+  ASSERT_TRUE(Partition()->segments().has_steady_seat());
+  Partition()->segments().SetHighRate(true);
+  Trickle(20);
+  EXPECT_FALSE(Partition()->segments().has_steady_seat());
+  Partition()->segments().SetHighRate(false);
+  Trickle(20);
+  EXPECT_TRUE(Partition()->segments().has_steady_seat());
+}
+
+TEST_F(SteadySegmentsTest, TheSealerTellsAHighRateFromALowOne) {
+  engine_options_.segments.look_interval = milliseconds(10);
+  engine_options_.segments.quiet_bytes = 0;
+  Reopen();
+  Trickle(10);
+  EXPECT_TRUE(testing::ComesTrue([&] { return Partition()->segments().has_high_rate(); }));
+}
+
 TEST_F(SteadySegmentsTest, ItIsIndexedOnceThatIsWorthIt) {
   Trickle(10);
   ASSERT_TRUE(SteadyIndexer::Index({Partition()}));

@@ -144,7 +144,7 @@ bool HasTooManyFacts(const SegmentDirectory& directory, const SegmentList::Segme
   constexpr std::size_t kWorthAnFsync = 200;
   std::size_t count = 0;
   for (const auto& segment : segments) count += segment->fact_count();
-  return count > (ProcessMemory::Own().IsShort() ? kWorthAnFsync : directory.SegmentFactsMax());
+  return count > (ProcessMemory::Own().IsShort() ? kWorthAnFsync : directory.BusyLimits().facts);
 }
 
 // Moves the facts of `list` to the state family, which must not get ahead of what is durable.

@@ -110,9 +110,12 @@ bool SegmentWrites::BecomesSteady(SegmentList& list, const Commit& commit, TimeP
     list.rate().Exclude(now, options_.steady);
   const SegmentDirectory& directory = *options_.directory;
   if (list.kept_back() || directory.kept_back()) return false;
-  if (!list.has_steady_seat() && !directory.admits_steady()) return false;
+  const bool has_high_rate = list.has_high_rate();
+  if (has_high_rate) list.SetSteadySeat(std::nullopt);
+  const bool needs_seat = !has_high_rate && !list.has_steady_seat();
+  if (needs_seat && !directory.admits_steady()) return false;
   if (!list.rate().Add(commit.admission.bytes, now, options_.steady)) return false;
-  if (!list.has_steady_seat()) list.SetSteadySeat(directory.TakeSteadySeat());
+  if (needs_seat) list.SetSteadySeat(directory.TakeSteadySeat());
   return true;
 }
 
@@ -146,7 +149,7 @@ rocksdb::Status SegmentWrites::Open(const Share& share) {
   Result<std::shared_ptr<Segment>> segment =
       Segment::Create(options_.directory, share.family->id(), begin);
   if (!segment) return ToRocks(segment.error());
-  if (list.rate().is_steady()) (*segment)->AllocateSparingly();
+  if (list.has_steady_seat()) (*segment)->AllocateSparingly();
   list.SetOpen(std::move(*segment));
   return rocksdb::Status::OK();
 }
@@ -188,9 +191,8 @@ rocksdb::Status SegmentWrites::Write() {
 void SegmentWrites::Publish() {
   if (shares_.empty()) return;
   bool full = false;
-  const std::int64_t bytes_max = options_.directory->SegmentBytesMax();
-  const std::size_t batches_max = options_.directory->SegmentBatchesMax();
-  const std::size_t steady_batches_max = options_.directory->SteadyBatchesMax();
+  const SegmentDirectory::Limits busy = options_.directory->BusyLimits();
+  const SegmentDirectory::Limits steady = options_.directory->SteadyLimits();
   for (Share& share : shares_) {
     SegmentList& list = share.family->segments();
     list.ForgetFacts(share.written);
@@ -201,11 +203,9 @@ void SegmentWrites::Publish() {
     }
     if (options_.directory->crowded()) written_.push_back(share.family);
     list.SetHasDescriptor(true);
-    full = !list.Publish(std::move(share.told), bytes_max,
-                         list.rate().is_steady() ? steady_batches_max : batches_max) ||
-           full;
-    if (list.open() != nullptr &&
-        list.open()->fact_count() >= options_.directory->SegmentFactsMax()) {
+    const SegmentDirectory::Limits& limits = list.has_steady_seat() ? steady : busy;
+    full = !list.Publish(std::move(share.told), limits) || full;
+    if (list.open() != nullptr && list.open()->fact_count() >= limits.facts) {
       list.CloseOpen();
       full = true;
     }
