@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <limits>
 
+#include "engine/api/retention_step.h"
+
 namespace gneiss::engine {
 namespace {
 
@@ -11,8 +13,6 @@ namespace {
 // large: such files are never rewritten.
 constexpr std::int64_t kMergedBytesMax = std::int64_t{32} << 20;
 constexpr std::size_t kFanIn = 8;
-// Of retention.ms: expired data stays so much longer at most because of merging.
-constexpr std::int64_t kRetentionShare = 8;
 
 // A range of neighbours while it grows.
 class Window {
@@ -45,14 +45,11 @@ class Window {
 }  // namespace
 
 MergeRules MergeRulesOf(const LogConfig& config) {
-  MergeRules rules{.bytes_max = std::min(config.segment_bytes, kMergedBytesMax),
-                   .split_bytes = config.segment_bytes + config.segment_bytes / 4,
-                   .span_ms_max = config.segment_ms,
-                   .fan_in = kFanIn};
-  if (config.cleanup_delete && config.retention_ms >= 0) {
-    rules.span_ms_max = std::min(rules.span_ms_max, config.retention_ms / kRetentionShare);
-  }
-  return rules;
+  const RetentionStep step = RetentionStepOf(config);
+  return {.bytes_max = std::min({config.segment_bytes, kMergedBytesMax, step.bytes}),
+          .split_bytes = config.segment_bytes + config.segment_bytes / 4,
+          .span_ms_max = std::min(config.segment_ms, step.ms),
+          .fan_in = kFanIn};
 }
 
 std::optional<MergeRange> ChooseMerge(std::span<const LogFile> files, const MergeRules& rules) {

@@ -20,7 +20,7 @@ struct MergeRules {
 };
 
 // Files are joined up to segment.bytes, but not further than is good to read and to drop, and over
-// segment.ms, but not over so much of retention.ms that expired data would stay for long.
+// segment.ms, but not beyond a RetentionStep.
 MergeRules MergeRulesOf(const LogConfig& config);
 
 struct MergeRange {

@@ -85,6 +85,8 @@ TEST_F(MergePlanTest, RetentionStaysFine) {
   EXPECT_EQ(MergeRulesOf(config).bytes_max, 1 << 20);
   config.segment_ms = 500;
   EXPECT_EQ(MergeRulesOf(config).span_ms_max, 500);
+  EXPECT_EQ(MergeRulesOf({.retention_bytes = 8 << 20}).bytes_max, 2 << 20);
+  EXPECT_EQ(MergeRulesOf({.retention_bytes = 0}).bytes_max, 1 << 20);
 }
 
 // However small and uneven the flushes are: few files, and few rewrites of each byte.

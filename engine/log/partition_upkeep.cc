@@ -10,11 +10,20 @@
 
 namespace gneiss::engine {
 
+LogConfig RocksPartitionLog::LocalConfig() const {
+  LogConfig local = config_;
+  if (!UsesLocalRetention()) return local;
+  local.cleanup_delete = true;
+  local.retention_ms = config_.local_retention_ms;
+  local.retention_bytes = config_.local_retention_bytes;
+  return local;
+}
+
 std::optional<RocksPartitionLog::View> RocksPartitionLog::GetView() const {
   MutexLock lock(mutex_);
   if (family_ == nullptr || !CheckOpen() || state_.has_cut_files()) return std::nullopt;
   View view{.family = family_,
-            .config = config_,
+            .config = LocalConfig(),
             .log_start = state_.log_start_fact(),
             .high_watermark = high_watermark_,
             .expires = !follows_,
@@ -23,9 +32,6 @@ std::optional<RocksPartitionLog::View> RocksPartitionLog::GetView() const {
   if (const auto held = tier_waits_.retention_held_from)
     view.keep_from = std::min(*held, view.keep_from.value_or(*held));
   if (!UsesLocalRetention()) return view;
-  view.config.cleanup_delete = true;
-  view.config.retention_ms = config_.local_retention_ms;
-  view.config.retention_bytes = config_.local_retention_bytes;
   view.expires = true;
   const bool is_held = options_.clock->Now() < tier_waits_.local_start_held_until;
   view.uploaded_end = state_.tier() && !is_held ? state_.tier()->end : state_.log_start();

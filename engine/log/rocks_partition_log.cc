@@ -228,6 +228,7 @@ void RocksPartitionLog::FitSegments() {
   family_->segments().SetBytesMax(config_.compression_lag_ms
                                       ? std::min(config_.segment_bytes, kCompressedAtOnce)
                                       : config_.segment_bytes);
+  family_->segments().SetRetentionStep(RetentionStepOf(LocalConfig()));
 }
 
 Status RocksPartitionLog::CheckThere() const {

@@ -273,6 +273,7 @@ class RocksPartitionLog final : public ReplicaLog, public Recoverable {
   static void FailAll(std::vector<Commit> commits, Committer& admitted_by, const Status& why);
   void AddBinding(Commit& commit) REQUIRES(mutex_);
   void FitSegments() REQUIRES(mutex_);
+  LogConfig LocalConfig() const REQUIRES(mutex_);  // with the retention of the local files
   void FamilyMade(Result<std::shared_ptr<Family>> family) EXCLUDES(mutex_);
   std::optional<Offset> KeptFrom() const REQUIRES(mutex_);
   Status LoadAndRecover(const RecoveryOptions& options, ProducerCache* replayed) REQUIRES(mutex_);

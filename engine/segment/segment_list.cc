@@ -81,7 +81,8 @@ bool SegmentList::Publish(std::vector<format::StateFact> facts,
     with.push_back(open_);
     segments_ = std::make_shared<const Segments>(std::move(with));
   }
-  const std::int64_t bytes_max = std::min(limits.bytes, bytes_max_.load());
+  const std::int64_t bytes_max = std::min(
+      {limits.bytes, bytes_max_.load(), has_steady_seat() ? step_bytes_.load() : INT64_MAX});
   const std::size_t batches = open_->batches();
   const bool makes_room = batches >= kBatchesWithoutHeadroom && ProcessMemory::Own().IsShort();
   if (after < static_cast<std::uint64_t>(bytes_max) && batches < limits.batches && !makes_room)

@@ -8,6 +8,7 @@
 #include <optional>
 #include <vector>
 
+#include "engine/api/retention_step.h"
 #include "engine/format/format.h"
 #include "engine/segment/segment.h"
 #include "engine/segment/steady_rate.h"
@@ -46,6 +47,12 @@ class SegmentList {
 
   // A segment is full at this size.
   void SetBytesMax(std::int64_t bytes) { bytes_max_ = bytes; }
+  // Limits the age of a segment, and its size if it fills slowly.
+  void SetRetentionStep(const RetentionStep& step) {
+    step_bytes_ = step.bytes;
+    step_ms_ = step.ms;
+  }
+  RetentionStep retention_step() const { return {step_bytes_, step_ms_}; }
 
   // No partition becomes segmented while it is kept back.
   void KeepBack() { ++kept_back_; }
@@ -136,6 +143,7 @@ class SegmentList {
  private:
   std::atomic<Offset> stored_facts_end_{Offset(0)};
   std::atomic<std::int64_t> bytes_max_{0};
+  std::atomic<std::int64_t> step_bytes_{INT64_MAX}, step_ms_{INT64_MAX};
   std::atomic<int> kept_back_{0};
   std::atomic<int> joins_{0};
   std::atomic<bool> hold_is_coming_{false};

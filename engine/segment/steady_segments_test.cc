@@ -105,6 +105,14 @@ TEST_F(SteadySegmentsTest, TheSealerTellsAHighRateFromALowOne) {
   EXPECT_TRUE(testing::ComesTrue([&] { return Partition()->segments().has_high_rate(); }));
 }
 
+TEST_F(SteadySegmentsTest, ItsSegmentsHoldAQuarterOfRetentionBytes) {
+  config_.retention_bytes = 5'000'000;
+  log_->SetConfig(config_);
+  Trickle(300);
+  ASSERT_EQ(Segments(), 2U);
+  EXPECT_EQ(Partition()->segments().segments()->front()->file_bytes() / 10'000, 125U);
+}
+
 TEST_F(SteadySegmentsTest, ItIsIndexedOnceThatIsWorthIt) {
   Trickle(10);
   ASSERT_TRUE(SteadyIndexer::Index({Partition()}));

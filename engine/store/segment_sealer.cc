@@ -313,11 +313,14 @@ void SegmentSealer::TakeOverEach(const std::vector<Item>& items,
 
 // Up to an eighth earlier, so that segments which began together are not ingested all at once.
 void SegmentSealer::CloseOld(const Families& families) {
+  constexpr int kShortestAgeShare = 6;  // five minutes, the default interval of retention checks
   const TimePoint now = Clock::System().Now();
   const auto is_old = [&](const Family& family, const std::shared_ptr<Segment>& segment) {
-    const auto early = options_.open_age_max * (family.id() % 32) / 256;
-    return segment != nullptr && !segment->closed() &&
-           now - segment->made_at() >= options_.open_age_max - early;
+    const auto age_max =
+        std::clamp(std::chrono::milliseconds(family.segments().retention_step().ms),
+                   options_.open_age_max / kShortestAgeShare, options_.open_age_max);
+    const auto early = age_max * (family.id() % 32) / 256;
+    return segment != nullptr && !segment->closed() && now - segment->made_at() >= age_max - early;
   };
   Families old;
   for (const auto& family : families) {
