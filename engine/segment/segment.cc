@@ -33,6 +33,8 @@ constexpr std::uint64_t kAllocatedMin = std::uint64_t{256} << 10;
 constexpr std::uint64_t kAllocatedMinOfThousands = std::uint64_t{16} << 10;
 // Space that is allocated ahead stays a small part of a full segment.
 constexpr std::int64_t kAllocationSteps = 8;
+// Thousands of steady segments grow together, and what they reserve counts as used space.
+constexpr std::uint64_t kSparingShare = 4;
 constexpr std::uint64_t kTrimmedAtStart = std::uint64_t{4} << 20;
 constexpr char kWriterName[] = "gneiss";
 
@@ -91,7 +93,8 @@ rocksdb::IOStatus Segment::AppendToFile(std::string_view text) {
     const std::uint64_t least =
         allocates_sparingly_ || directory_->crowded() ? kAllocatedMinOfThousands : kAllocatedMin;
     const auto most = static_cast<std::uint64_t>(directory_->BusyLimits().bytes / kAllocationSteps);
-    const std::uint64_t ahead = std::max(least, std::min(allocated_, most));
+    const std::uint64_t step = allocates_sparingly_ ? allocated_ / kSparingShare : allocated_;
+    const std::uint64_t ahead = std::max(least, std::min(step, most));
     const std::uint64_t end = std::max(written_, allocated_ + ahead);
     // Where it cannot be done, appending does it.
     file->Allocate(allocated_, end - allocated_, rocksdb::IOOptions(), nullptr)

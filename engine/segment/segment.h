@@ -69,7 +69,7 @@ class Segment {
 
   // ---- Writing ----
 
-  // It may stay small for long, so little disk space is allocated ahead at first.
+  // It may stay small for long, so little disk space is allocated ahead.
   void AllocateSparingly() { allocates_sparingly_ = true; }
   // In the file when it returns, with the kernel: a killed process loses nothing of it.
   // The same bytes are appended to `copy`.

@@ -2,6 +2,8 @@
 // Partitions that get a little all the time.
 #include <gtest/gtest.h>
 
+#include <sys/stat.h>
+
 #include "engine/store/segment_indexer.h"
 #include "engine/testing/comes_true.h"
 #include "engine/testing/manual_clock.h"
@@ -111,6 +113,13 @@ TEST_F(SteadySegmentsTest, ItsSegmentsHoldAQuarterOfRetentionBytes) {
   Trickle(300);
   ASSERT_EQ(Segments(), 2U);
   EXPECT_EQ(Partition()->segments().segments()->front()->file_bytes() / 10'000, 125U);
+}
+
+TEST_F(SteadySegmentsTest, ItReservesLittleDiskSpace) {
+  Trickle(120);
+  struct stat file{};
+  ASSERT_EQ(::stat((SegmentsDir() / Newest()->file().Name()).c_str(), &file), 0);
+  EXPECT_LT(file.st_blocks * 512, file.st_size * 4 / 3);
 }
 
 TEST_F(SteadySegmentsTest, ItIsIndexedOnceThatIsWorthIt) {
