@@ -58,15 +58,9 @@ bool SegmentList::BecomesBusy(std::size_t bytes, TimePoint now, std::size_t busy
 void SegmentList::Begin(SegmentDirectory::Seat seat) {
   ++turn_;
   traffic_ = kUnjudged;  // the first look comes too soon
-  has_high_rate_ = !has_steady_seat();
   segmented_ = true;
   MutexLock lock(mutex_);
   seat_ = std::move(seat);
-}
-
-std::optional<std::size_t> SegmentList::TakeTraffic() {
-  const std::size_t traffic = traffic_.exchange(0);
-  return traffic < kUnjudged ? std::optional(traffic) : std::nullopt;
 }
 
 bool SegmentList::Publish(std::vector<format::StateFact> facts,

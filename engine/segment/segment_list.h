@@ -72,9 +72,6 @@ class SegmentList {
 
   bool segmented() const { return segmented_; }
   SteadyRate& rate() { return rate_; }
-  // It has enough traffic to keep its segments, steady or not, and then needs no steady seat.
-  bool has_high_rate() const { return segmented_ && has_high_rate_; }
-  void SetHighRate(bool has) { has_high_rate_ = has; }
 
   // ---- The committer's: its thread only ----
 
@@ -117,9 +114,8 @@ class SegmentList {
   void ForgetFacts(const std::vector<format::StateFact>& written) EXCLUDES(mutex_);
   // RocksDB has these; or nobody wants them any more.
   void Remove(const Segments& gone) EXCLUDES(mutex_);
-  // Bytes written since the last call; nothing if it has become segmented since.
-  std::optional<std::size_t> TakeTraffic();
-  // Whether somebody asked for files.
+  // Bytes written since the last call, and whether somebody asked for files.
+  std::size_t TakeTraffic() { return traffic_.exchange(0); }
   bool TakeWish() { return files_wanted_.exchange(false); }
   // Nothing older is in a memtable. What was flushed before the partition became segmented, or in
   // that moment, does not count: to be asked for before a flush, and told after it.
@@ -149,7 +145,6 @@ class SegmentList {
   std::atomic<bool> hold_is_coming_{false};
   std::atomic<bool> files_wanted_{false};
   std::atomic<bool> segmented_{false};
-  std::atomic<bool> has_high_rate_{false};
   std::atomic<std::uint64_t> turn_{1};  // of memtables and segments
   std::atomic<std::uint64_t> flushed_in_{0};
   std::atomic<bool> dropped_{false};

@@ -13,7 +13,7 @@ namespace gneiss::engine {
 // SteadyRate recognizes a partition that is written to all the time, if only a little. Segments pay
 // off for it at a far lower rate than for a burst, which would leave only a small file.
 // It takes less to stay steady than to become so, since each change also leaves a small file.
-// Threads: one for Add, Exclude, NoteSync and Reset, another for the rest.
+// Threads: one for Check, another for all that changes it otherwise.
 class SteadyRate {
  public:
   static constexpr int kChecksPerWindow = 6;
@@ -21,6 +21,7 @@ class SteadyRate {
   struct Terms {
     std::size_t window_bytes = 0;
     std::chrono::nanoseconds check_interval{};  // between two calls of Check
+    std::size_t high_bytes = 0;                 // in that time
   };
 
   // True: with this write, the current window has enough bytes, spread over enough time.
@@ -41,6 +42,16 @@ class SteadyRate {
     ticks_ = 0;
     checks_left_ = kChecksPerWindow + 1;
     return true;
+  }
+
+  // True from a write that makes the partition busy, for as long as it keeps a high rate.
+  bool AddHigh(std::size_t bytes, bool is_busy, TimePoint now, const Terms& terms) {
+    high_bytes_ += bytes;
+    if (is_busy || (now < high_until_ && high_bytes_ >= terms.high_bytes)) {
+      high_until_ = now + terms.check_interval;
+      high_bytes_ = 0;
+    }
+    return now < high_until_;
   }
 
   // It is not steady for the next ten windows.
@@ -67,8 +78,8 @@ class SteadyRate {
  private:
   static constexpr int kTicksPerCheck = 10, kTicksToBegin = 8, kTicksToStay = 3;
 
-  TimePoint began_{}, tick_began_{}, excluded_until_{}, sync_is_rare_from_{};
-  std::size_t bytes_ = 0;
+  TimePoint began_{}, tick_began_{}, excluded_until_{}, sync_is_rare_from_{}, high_until_{};
+  std::size_t bytes_ = 0, high_bytes_ = 0;
   int ticks_ = 0;  // of the window that have had a write
   std::atomic<int> checks_left_ = 0;
 };

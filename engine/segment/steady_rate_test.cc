@@ -20,7 +20,7 @@ class SteadyRateTest : public ::testing::Test {
     return steady;
   }
 
-  static constexpr SteadyRate::Terms kTerms{32'000, std::chrono::seconds(10)};
+  static constexpr SteadyRate::Terms kTerms{32'000, std::chrono::seconds(10), 250'000};
   SteadyRate rate_;
   int second_ = 1;
 };
@@ -38,6 +38,20 @@ TEST_F(SteadyRateTest, ARateThatIsTooLowToBeginIsEnoughToStay) {
   EXPECT_GT(Write(1000, 1, 100), 0);
   EXPECT_EQ(Write(1000, 5, 600), 600);
   EXPECT_LT(Write(100, 1, 600), 140);
+}
+
+TEST_F(SteadyRateTest, AHighRateBeginsWithABusySecondAndLastsAtLess) {
+  const auto high_seconds = [&](std::size_t bytes, bool is_busy, int seconds) {
+    int high = 0;
+    for (int i = 0; i < seconds; ++i)
+      high +=
+          rate_.AddHigh(bytes, is_busy, TimePoint(std::chrono::seconds(++second_)), kTerms) ? 1 : 0;
+    return high;
+  };
+  EXPECT_EQ(high_seconds(40'000, false, 100), 0);
+  EXPECT_EQ(high_seconds(70'000, true, 1), 1);
+  EXPECT_EQ(high_seconds(40'000, false, 100), 100);
+  EXPECT_LT(high_seconds(20'000, false, 100), 20);
 }
 
 TEST_F(SteadyRateTest, OnlyAFrequentFsyncExcludes) {

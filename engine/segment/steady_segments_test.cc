@@ -88,23 +88,15 @@ TEST_F(SteadySegmentsTest, NotWhileRocksDbHasToHaveAllOfIt) {
   EXPECT_EQ(Segments(), 0U);
 }
 
-TEST_F(SteadySegmentsTest, OneWithAHighRateNeedsNoSteadySeat) {
+TEST_F(SteadySegmentsTest, ABurstGivesUpTheSteadySeatAtOnce) {
   Trickle(10);
   ASSERT_TRUE(Partition()->segments().has_steady_seat());
-  Partition()->segments().SetHighRate(true);
-  Trickle(20);
+  Next(std::string(engine_options_.segments.busy_bytes, 'x'));
   EXPECT_FALSE(Partition()->segments().has_steady_seat());
-  Partition()->segments().SetHighRate(false);
-  Trickle(20);
-  EXPECT_TRUE(Partition()->segments().has_steady_seat());
-}
-
-TEST_F(SteadySegmentsTest, TheSealerTellsAHighRateFromALowOne) {
-  engine_options_.segments.look_interval = milliseconds(10);
-  engine_options_.segments.quiet_bytes = 0;
-  Reopen();
+  Trickle(9);
+  EXPECT_FALSE(Partition()->segments().has_steady_seat());
   Trickle(10);
-  EXPECT_TRUE(testing::ComesTrue([&] { return Partition()->segments().has_high_rate(); }));
+  EXPECT_TRUE(Partition()->segments().has_steady_seat());
 }
 
 TEST_F(SteadySegmentsTest, ItsSegmentsHoldAQuarterOfRetentionBytes) {

@@ -354,14 +354,12 @@ void SegmentSealer::BringBackQuiet(const Families& families) {
   const bool memtables_are_full = memory_ != nullptr && memory_->over_budget();
   for (const auto& family : families) {
     SegmentList& list = family->segments();
-    const std::optional<std::size_t> traffic = list.TakeTraffic();
-    const bool is_low = traffic && *traffic < options_.quiet_bytes;
-    if (traffic) list.SetHighRate(!is_low);
+    const std::size_t traffic = list.TakeTraffic();
     const bool is_steady = list.rate().Check();
     if (list.TakeWish()) {
       wanted.push_back(family);
-    } else if (is_low && !is_steady && !memtables_are_full) {
-      by_traffic.emplace_back(*traffic, family);
+    } else if (traffic < options_.quiet_bytes && !is_steady && !memtables_are_full) {
+      by_traffic.emplace_back(traffic, family);
     }
   }
   Families quiet;

@@ -110,11 +110,15 @@ bool SegmentWrites::BecomesSteady(SegmentList& list, const Commit& commit, TimeP
     list.rate().Exclude(now, options_.steady);
   const SegmentDirectory& directory = *options_.directory;
   if (list.kept_back() || directory.kept_back()) return false;
-  const bool has_high_rate = list.has_high_rate();
+  const std::size_t bytes = commit.admission.bytes;
+  const bool has_high_rate =
+      list.segmented() &&
+      list.rate().AddHigh(bytes, list.BecomesBusy(bytes, now, options_.busy_bytes), now,
+                          options_.steady);
   if (has_high_rate) list.SetSteadySeat(std::nullopt);
   const bool needs_seat = !has_high_rate && !list.has_steady_seat();
   if (needs_seat && !directory.admits_steady()) return false;
-  if (!list.rate().Add(commit.admission.bytes, now, options_.steady)) return false;
+  if (!list.rate().Add(bytes, now, options_.steady)) return false;
   if (needs_seat) list.SetSteadySeat(directory.TakeSteadySeat());
   return true;
 }
