@@ -4,6 +4,7 @@
 
 #include <sys/stat.h>
 
+#include "engine/api/await_log.h"
 #include "engine/store/segment_indexer.h"
 #include "engine/testing/comes_true.h"
 #include "engine/testing/manual_clock.h"
@@ -53,6 +54,14 @@ TEST_F(SteadySegmentsTest, NotIfItsWritesAreSynced) {
   SetFlushMessages(5);
   Trickle(20);
   EXPECT_EQ(Segments(), 0U);
+}
+
+TEST_F(SteadySegmentsTest, OneFsyncForAnUploadDoesNotCountButTwoDo) {
+  Trickle(10);
+  for (const bool stays_steady : {true, false}) {
+    ASSERT_TRUE(AwaitLog([&](auto done) { log_->Sync(std::move(done)); }));
+    EXPECT_EQ(Partition()->segments().rate().is_steady(), stays_steady);
+  }
 }
 
 TEST_F(SteadySegmentsTest, NotIfItHasTransactions) {
