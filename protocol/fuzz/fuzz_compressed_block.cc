@@ -14,6 +14,8 @@
 #include "protocol/base/shared_bytes.h"
 #include "protocol/fuzz/allocations.h"
 #include "protocol/records/compression.h"
+#include "protocol/records/context_pool.h"
+#include "protocol/records/gzip_member.h"
 
 namespace {
 
@@ -37,6 +39,28 @@ std::optional<std::string> ReadInSteps(Codec codec, std::span<const std::byte> i
   }
 }
 
+// What ISA-L accepts, zlib must. The member gets the checksum of what ISA-L decodes, or that would
+// hide every difference.
+void CompareWithZlib(std::string member) {
+  std::string fast(GzipMemberSize(AsBytes(member)).value_or(0), '\0');
+  const auto out = std::as_writable_bytes(std::span(fast));
+  if (fast.empty()) return;
+  InflateGzipMember(AsBytes(member), out);
+  const uLong crc = crc32_z(0, Raw(out.data()), out.size());
+  for (std::size_t i = 0; i < 4; ++i)
+    member[member.size() - 8 + i] = static_cast<char>(crc >> (8 * i));
+  if (!InflateGzipMember(AsBytes(member), out)) return;
+
+  std::string reference(fast.size(), '\0');
+  const PooledContext<InflateKind<16 + MAX_WBITS>> stream;
+  stream->next_in = Raw(AsBytes(member).data());
+  stream->avail_in = static_cast<uInt>(member.size());
+  stream->next_out = Raw(AsBytes(reference).data());
+  stream->avail_out = static_cast<uInt>(reference.size());
+  CHECK_EQ(inflate(stream.get(), Z_FINISH), Z_STREAM_END);
+  CHECK(fast == reference);
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -45,6 +69,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto codec = static_cast<Codec>(1 + data[0] % (kCodecCount - 1));
   const std::size_t step = kSteps[(data[0] >> 4) % kSteps.size()];
   const auto input = std::as_bytes(std::span(data, size)).subspan(1);
+  if (codec == Codec::kGzip) CompareWithZlib(std::string(AsText(input)));
 
   const std::size_t allocated = fuzz::AllocatedBytes();
   const auto whole = Decompress(codec, input, kPlainBytesMax);
