@@ -231,8 +231,8 @@ class RecordCheck {
   bool timestamp_error_ = false;
 };
 
-Failure CheckRecords(const RecordBatchView& batch, const ValidationRules& rules,
-                     RecordCheck& check) {
+Failure CheckRecords(const RecordBatchView& batch, const ValidationRules& rules, RecordCheck& check,
+                     std::size_t& decompressed_bytes) {
   bool sound = false;
   if (batch.header().codec() == Codec::kNone) {
     sound = check.Walk(batch.records());
@@ -240,6 +240,7 @@ Failure CheckRecords(const RecordBatchView& batch, const ValidationRules& rules,
     StreamSource source(batch.header().codec(), batch.records(), rules.decompressed_bytes_max);
     sound = check.Walk(source);
     if (source.error().has_value()) return Refuse(*source.error());
+    decompressed_bytes = source.position();
   }
   if (!sound)
     return Refuse(Errc::kInvalidRecord,
@@ -304,11 +305,11 @@ ValidationResult ValidateForAppend(const SharedBytes& records_field, const Valid
   }
   if (Failure failure = CheckBatch(*found, rules)) return std::unexpected(std::move(*failure));
   RecordCheck check(header, rules, now);
-  if (Failure failure = CheckRecords(*found, rules, check)) {
+  ValidatedBatch batch;
+  if (Failure failure = CheckRecords(*found, rules, check, batch.decompressed_bytes)) {
     return std::unexpected(std::move(*failure));
   }
 
-  ValidatedBatch batch;
   batch.header = header;
   batch.records = records_field.Slice(kHeaderBytes, size - kHeaderBytes);
   const Codec codec = rules.codec.value_or(header.codec());

@@ -67,6 +67,7 @@ struct ValidatedBatch {
   SharedBytes records;  // the bytes behind the header: a slice of the producer's frame, or rebuilt
   TimestampMs log_append_time = kNoTimestamp;   // set for LogAppendTime topics
   std::int32_t max_timestamp_offset_delta = 0;  // the first record that has header.max_timestamp
+  std::size_t decompressed_bytes = 0;           // 0 without a codec
   bool rebuilt = false;  // decompressed and compressed again with the topic's codec
 
   std::size_t size_in_bytes() const { return header.size_in_bytes(); }

@@ -74,7 +74,8 @@ inline constexpr std::size_t kOffsetsPerLookup = 1000;
 // or zstd (unpacked: 256 KB at most) 70 to 150. What unpacks to more is begun again on a thread.
 inline constexpr std::size_t kValidatedBytesOnLoopMax = std::size_t{1} << 20;
 inline constexpr std::size_t kCompressedBytesOnLoopMax = std::size_t{64} << 10;
-inline constexpr std::size_t kUnpackedBytesOnLoopMax = std::size_t{256} << 10;
+inline constexpr std::size_t kUnpackedBytesOnLoopMax = std::size_t{256} << 10;  // of one batch
+inline constexpr std::size_t kRequestUnpackedBytesOnLoopMax = std::size_t{1} << 20;
 
 // A fetch reads at most this much upon its event loop, a matter of a millisecond when the batches
 // are small; the rest waits for the next fetch or, if it was nothing yet, for a reader thread.

@@ -19,6 +19,7 @@
 #include "engine/api/commit_burst.h"
 #include "engine/api/producer_list.h"
 #include "protocol/base/big_endian.h"
+#include "protocol/records/gzip_member.h"
 #include "protocol/records/record_batch.h"
 #include "protocol/records/validate.h"
 #include "protocol/wire/reader.h"
@@ -217,7 +218,13 @@ bool IsTooLargeForLoop(const ProduceRequest& request) {
       if (!partition.records) continue;
       const SharedBytes batch = partition.records->Contiguous();
       bytes += batch.size();
-      if ((AttributesOf(batch) & records::kCodecMask) != 0) compressed_bytes += batch.size();
+      const auto codec = static_cast<records::Codec>(AttributesOf(batch) & records::kCodecMask);
+      if (codec != records::Codec::kNone) compressed_bytes += batch.size();
+      // Such a batch is decompressed whole before a limit can stop that.
+      if (codec == records::Codec::kGzip &&
+          records::GzipMemberSize(batch.view().subspan(records::kHeaderBytes)) >
+              limits::kUnpackedBytesOnLoopMax)
+        return true;
     }
   }
   return bytes > limits::kValidatedBytesOnLoopMax ||
@@ -227,10 +234,11 @@ bool IsTooLargeForLoop(const ProduceRequest& request) {
 // What a batch may unpack to where it is checked.
 enum class Unpacking { kLittle, kAny };
 
-// Checks all batches. False when one unpacks to more than is allowed here: it is to be checked
+// Checks all batches. False when they unpack to more than is allowed here: they are to be checked
 // again with Unpacking::kAny. Threads: any.
 bool Validate(std::vector<Batch>& batches, std::int16_t version, TimestampMs now,
               Unpacking unpacking) {
+  std::size_t unpacked = 0;
   for (Batch& batch : batches) {
     records::ValidationRules rules = ValidationRulesOf(*batch.partition->config);
     if (IsPassedThrough(batch))
@@ -240,7 +248,10 @@ bool Validate(std::vector<Batch>& batches, std::int16_t version, TimestampMs now
     if (little) rules.decompressed_bytes_max = limits::kUnpackedBytesOnLoopMax;
     batch.validated = records::ValidateForAppend(batch.records, rules, now);
     const bool refused = !*batch.validated;
-    if (little && refused && batch.validated->error().code == Errc::kMessageTooLarge) return false;
+    if (!little) continue;
+    if (refused && batch.validated->error().code == Errc::kMessageTooLarge) return false;
+    unpacked += refused ? limits::kUnpackedBytesOnLoopMax : (*batch.validated)->decompressed_bytes;
+    if (unpacked > limits::kRequestUnpackedBytesOnLoopMax) return false;
   }
   return true;
 }

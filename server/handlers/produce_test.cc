@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/handlers/produce.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -11,6 +12,8 @@
 
 #include "protocol/records/record_batch.h"
 #include "protocol/records/record_iterator.h"
+#include "server/base/loops/work_queues.h"
+#include "server/net/dispatch/broker.h"
 #include "server/testing/data_test.h"
 
 namespace gneiss::server::testing {
@@ -195,6 +198,25 @@ TEST_F(ProduceTest, ARecordUnpacksToNoMoreThanItsTopicAllows) {
   EXPECT_EQ(CodeOf(gzip(400), 9, "small"), 0);
   EXPECT_EQ(CodeOf(gzip(600), 9, "small"), Code(ErrorCode::kInvalidRecord));
   EXPECT_EQ(CodeOf(gzip(600)), 0);
+}
+
+TEST_F(ProduceTest, ARequestThatDecompressesToMuchLeavesTheEventLoop) {
+  CreateTopic("wide", 20);
+  const auto jobs_after = [&](int partitions) {
+    const std::string batch =
+        MakeBatch({std::string(200'000, 'x')}, {.codec = records::Codec::kGzip});
+    auto request = ProduceRequestFor("wide", 0, batch);
+    for (int i = 1; i < partitions; ++i)
+      request.topic_data[0].partition_data.push_back(
+          ProduceRequestFor("wide", i, batch).topic_data[0].partition_data[0]);
+    const auto response = Call(request);
+    for (const auto& one : response.responses.at(0).partition_responses)
+      EXPECT_EQ(one.error_code, 0);
+    const auto queues = broker_.broker().queues().Stats();
+    return std::ranges::find(queues, "cpu", &QueueStats::name)->started;
+  };
+  EXPECT_EQ(jobs_after(3), 0U);
+  EXPECT_EQ(jobs_after(20), 1U);
 }
 
 TEST_F(ProduceTest, CompactedTopicsNameEveryRecordWithoutAKey) {
