@@ -3,9 +3,13 @@
 """A steady load of 1 KB records over many partitions: bytes written, CPU time and latency.
 
     bench/steady.py single [--partitions 300] [--mb_per_s 5] [--skew 3] [--producers 50]
+    bench/steady.py backlog
+    bench/steady.py retention --seconds 3600
     bench/steady.py replicated [--idle_partitions 3000]
 
 single: one broker gets batches of one record from raw_load, and is then killed and restarted.
+backlog: after that load, one consumer reads it all from disk while the producers go on.
+retention: that load at the limit of retention.bytes, in the first and the last quarter of the time.
 replicated: three combined nodes with three replicas, and default Java clients (SteadyLoad.java).
 
 Bytes written are those of the pages that the brokers dirty (write_bytes of /proc/PID/io), per byte
@@ -26,10 +30,11 @@ import machine
 from brokers import ROOT, Broker, Command, Figures, PeakMemory, proc_value
 from combined_nodes import CombinedNodes
 
-TOPIC, IDLE_TOPIC = "steady", "idle"
+TOPIC, IDLE_TOPIC, WARM_UP_TOPIC = "steady", "idle", "warm-up"
 RECORD_BYTES = 1000
 BATCHES_PER_REQUEST = 25
 REPLICAS = 3
+SEGMENT_BYTES_MIN = 1 << 20  # Kafka's
 
 
 class Meter:
@@ -66,7 +71,7 @@ class Meter:
         }
 
 
-def run_single(flags: argparse.Namespace, command: Command, directory: str) -> Figures:
+def raw_load(flags: argparse.Namespace, broker: Broker, **more: object) -> Figures:
     batches = min(BATCHES_PER_REQUEST, max(1, flags.partitions // 4))
     load = {
         "workload": "steady",
@@ -77,21 +82,68 @@ def run_single(flags: argparse.Namespace, command: Command, directory: str) -> F
         "rate": flags.mb_per_s * 1e6 / RECORD_BYTES / batches / flags.producers,
         "skew": flags.skew,
     }
+    return brokers.load(flags.raw_load, broker, **(load | more))
+
+
+def measure(flags: argparse.Namespace, broker: Broker, seconds: float) -> Figures:
+    meter = Meter(broker)
+    with PeakMemory(broker) as memory:
+        ran = raw_load(flags, broker, seconds=seconds)
+    held = {"private memory (MB)": memory.mb, "descriptors": broker.descriptors()}
+    return meter.figures(ran, 1) | held
+
+
+def run_single(flags: argparse.Namespace, command: Command, directory: str) -> Figures:
     broker = Broker(command, f"{directory}/data")
     try:
-        brokers.load(flags.raw_load, broker, seconds=flags.warm_up_seconds, **load)
-        meter = Meter(broker)
-        with PeakMemory(broker) as memory:
-            ran = brokers.load(flags.raw_load, broker, seconds=flags.seconds, **load)
-        figures = meter.figures(ran, 1)
-        figures |= {"private memory (MB)": memory.mb, "descriptors": broker.descriptors()}
+        raw_load(flags, broker, seconds=flags.warm_up_seconds)
+        figures = measure(flags, broker, flags.seconds)
         broker.kill()
         began = time.monotonic()
         broker = Broker(command, f"{directory}/data")
-        brokers.load(flags.raw_load, broker, workload="create", topic=TOPIC)
+        raw_load(flags, broker, workload="create")
         return figures | {"serving after kill -9 (s)": time.monotonic() - began}
     finally:
         broker.kill()
+
+
+def run_backlog(flags: argparse.Namespace, command: Command, directory: str) -> Figures:
+    broker = Broker(command, f"{directory}/data")
+    try:
+        before = raw_load(flags, broker, seconds=flags.seconds)
+        # A JVM has to compile its fetch path. On the backlog itself, that would map its pages.
+        raw_load(flags, broker, workload="tail", topic=WARM_UP_TOPIC, seconds=flags.warm_up_seconds)
+        machine.evict_from_page_cache(directory)
+        ran = raw_load(flags, broker, workload="replay", producer_topic=TOPIC)
+    finally:
+        broker.kill()
+    return {
+        "drained (MB/s)": ran["mb_per_s"],
+        "producers' p99 before (ms)": before["p99_ms"],
+        "producers' p99 meanwhile (ms)": ran["p99_ms"],
+    }
+
+
+def run_retention(flags: argparse.Namespace, command: Command, directory: str) -> Figures:
+    kept = int(flags.mb_per_s * 1e6 * flags.retention_seconds / flags.partitions)
+    settings = [
+        f"log.retention.bytes={kept}",
+        "log.retention.check.interval.ms=30000",
+    ]
+    if command[0] == "env":  # Kafka would keep a segment of 1 GB for each partition
+        settings.append(f"log.segment.bytes={max(kept // 4, SEGMENT_BYTES_MIN)}")
+    broker = Broker(brokers.with_settings(command, settings), f"{directory}/data")
+    quarters = []
+    try:
+        raw_load(flags, broker, seconds=flags.warm_up_seconds + flags.retention_seconds)
+        for _ in range(4):
+            figures = measure(flags, broker, flags.seconds / 4)
+            stored = brokers.size_mb(f"{directory}/data") * 1e6 / (kept * flags.partitions)
+            quarters.append(figures | {"stored per byte retained": stored})
+    finally:
+        broker.kill()
+    ends = {"first": quarters[0], "last": quarters[-1]}
+    return {f"{name}, {end}": ends[end][name] for name in quarters[0] for end in ends}
 
 
 def run_replicated(flags: argparse.Namespace, command: Command, directory: str) -> Figures:
@@ -124,7 +176,12 @@ def run_replicated(flags: argparse.Namespace, command: Command, directory: str) 
 
 
 def main() -> None:
-    rows = {"single": run_single, "replicated": run_replicated}
+    rows = {
+        "single": run_single,
+        "backlog": run_backlog,
+        "retention": run_retention,
+        "replicated": run_replicated,
+    }
     parser = brokers.flag_parser(__doc__ or "", rounds=1)
     parser.add_argument("row", choices=rows)
     parser.add_argument("--raw_load", default=str(ROOT / "build/bin/raw_load"))
@@ -132,8 +189,9 @@ def main() -> None:
     parser.add_argument("--mb_per_s", type=float, default=5)
     parser.add_argument("--seconds", type=int, default=900)
     parser.add_argument("--warm_up_seconds", type=int, default=60)
-    parser.add_argument("--producers", type=int, default=4, help="single")
-    parser.add_argument("--skew", type=float, default=1, help="single: as in raw_load")
+    parser.add_argument("--producers", type=int, default=4, help="on one broker")
+    parser.add_argument("--skew", type=float, default=1, help="on one broker: as in raw_load")
+    parser.add_argument("--retention_seconds", type=int, default=600, help="the load that is kept")
     parser.add_argument("--idle_partitions", type=int, default=0, help="replicated: also consumed")
     parser.add_argument("--memory_mb", type=int, help="Gneiss's limit, as with ulimit -m")
     flags = parser.parse_args()
