@@ -219,7 +219,9 @@ bool IsTooLargeForLoop(const ProduceRequest& request) {
       const SharedBytes batch = partition.records->Contiguous();
       bytes += batch.size();
       const auto codec = static_cast<records::Codec>(AttributesOf(batch) & records::kCodecMask);
-      if (codec != records::Codec::kNone) compressed_bytes += batch.size();
+      // Without entropy coding a byte takes half the time.
+      const bool is_fast = codec == records::Codec::kLz4 || codec == records::Codec::kSnappy;
+      if (codec != records::Codec::kNone) compressed_bytes += batch.size() / (is_fast ? 2 : 1);
       // Such a batch is decompressed whole before a limit can stop that.
       if (codec == records::Codec::kGzip &&
           records::GzipMemberSize(batch.view().subspan(records::kHeaderBytes)) >
