@@ -127,6 +127,7 @@ struct Look {
   std::vector<FetchedPartition> answers;  // one per item
   bool has_copies = false;
   bool has_followers = false;
+  bool leaves_out_records = false;
 };
 
 // A replica in the consumer's rack, if it has what he wants and this broker is elsewhere.
@@ -251,19 +252,6 @@ bool HasRecords(const Look& look) {
                              [](const auto& answer) { return answer.view.bytes > 0; });
 }
 
-// Whether the response has no room for some partition that has records.
-bool LeavesOutRecords(const Look& look, FetchBound bound) {
-  for (std::size_t i = 0; i < look.answers.size(); ++i) {
-    const FetchedPartition& answer = look.answers[i];
-    const Offset end =
-        bound == FetchBound::kLastStableOffset ? answer.last_stable_offset : answer.high_watermark;
-    if (answer.view.bytes == 0 && answer.preferred_replica < BrokerId(0) &&
-        look.items[i].target->fetch_offset < end)
-      return true;
-  }
-  return false;
-}
-
 // The logs that a session is to watch in place of reading them. That pays only while records flow
 // and any of them completes a fetch. Beside a backlog, a partition has to keep its place in the
 // order, or its next record would wait for all the others' turns.
@@ -273,7 +261,7 @@ std::vector<std::shared_ptr<engine::PartitionLog>> IdleLogsOf(const Look& look,
   if (scope.kind != FetchScope::Kind::kIncremental ||
       scope.size() < FetchSessionCache::kLargeSession || terms.bytes_min > 1 ||
       terms.limits.bound == FetchBound::kLogEnd || look.has_copies || !HasRecords(look) ||
-      LeavesOutRecords(look, terms.limits.bound))
+      look.leaves_out_records)
     return {};
   std::vector<std::shared_ptr<engine::PartitionLog>> logs(look.items.size());
   for (std::size_t i = 0; i < logs.size(); ++i) {
@@ -285,6 +273,18 @@ std::vector<std::shared_ptr<engine::PartitionLog>> IdleLogsOf(const Look& look,
     if (is_at_end && (item.partition->leads || terms.has_rack)) logs[i] = item.partition->log;
   }
   return logs;
+}
+
+// Images share their ACLs until those change. Should an address recur, a revoked permission is
+// reported later, but no record is served.
+FetchScope BeginInSession(const RequestContext& ctx, const FetchRequest& request) {
+  Broker& broker = ctx.broker();
+  FetchSessionRequest session = ReadFetchSession(request, ctx.version());
+  if (session.session_id != kNoFetchSession) {
+    session.generation = broker.partitions().version() +
+                         reinterpret_cast<std::uintptr_t>(&broker.metadata().image()->acls());
+  }
+  return broker.fetch_sessions().Begin(std::move(session));
 }
 
 // IdleTargets brings a session's idle partitions into one request when they are needed.
@@ -299,7 +299,7 @@ class IdleTargets {
     using enum FetchSessionCache::Activation;
     needs_all = needs_all || repeats_ > kRepeatsMax;
     were_active_ = std::ssize(scope_.targets);
-    if (any() && (needs_all || scope_.idle.IsDue(broker_.clock().Now())))
+    if (any() && (needs_all || !scope_.idle.notices->empty()))
       broker_.fetch_sessions().Activate(scope_, needs_all ? kAll : kNoticed);
   }
 
@@ -319,11 +319,8 @@ class IdleTargets {
                               &FetchItem::partition) > 0;
   }
 
-  // Returns when the wait has to end.
-  TimePoint Watch(const FetchWaiter& waiter, TimePoint until) const {
-    if (!any()) return until;
-    scope_.idle.notices->Watch(waiter.Waker());
-    return std::min(until, scope_.idle.until);
+  void Watch(const FetchWaiter& waiter) const {
+    if (any()) scope_.idle.notices->Watch(waiter.Waker());
   }
 
  private:
@@ -361,6 +358,7 @@ asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access,
     if (RunCharged(pass, bulk) == FetchPass::Progress::kNeedsThread)
       co_await FinishFromDisks(ctx, pass);
     look.answers = pass.TakeAnswers();
+    look.leaves_out_records = pass.leaves_out_records();
     if (copies) last |= co_await copies->ReadMisses(look.items, look.answers);
     // Whatever the client's limits are, an empty response waits for a download.
     const bool awaits_download =
@@ -390,8 +388,8 @@ asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access,
     for (FetchedPartition& answer : look.answers) answer.view = {};  // parked, nothing is pinned
     if (!WatchAll(look, terms.limits.bound, waiter) && !idle.any()) co_return look;
     if (!IsOfNow(look)) continue;
-    TimePoint until =
-        idle.Watch(waiter, copies ? std::min(deadline, copies->NextPoll()) : deadline);
+    idle.Watch(waiter);
+    TimePoint until = copies ? std::min(deadline, copies->NextPoll()) : deadline;
     if (awaits_memory) {
       memory.Enqueue(waiter.Waker());
     } else if (!awaits_disk) {
@@ -453,7 +451,7 @@ asio::awaitable<FetchHandler::Response> FetchHandler::Handle(RequestContext& ctx
   Broker& broker = ctx.broker();
   Response response;
   Terms terms = ReadTerms(ctx, request);
-  FetchScope scope = broker.fetch_sessions().Begin(ReadFetchSession(request, ctx.version()));
+  FetchScope scope = BeginInSession(ctx, request);
   if (scope.error != ErrorCode::kNone) {
     response.error_code = ToWire(scope.error);
     co_return response;

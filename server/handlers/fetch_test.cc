@@ -508,6 +508,22 @@ TEST_P(IdleFetchTest, AResponseWithoutRecordsReportsOnIdlePartitionsToo) {
   EXPECT_EQ(log_start_max_, 1);
 }
 
+TEST_P(IdleFetchTest, AChangeOfMetadataIsNoticedWhileRecordsFlow) {
+  protocol::DeleteRecordsRequest deletion;
+  deletion.topics.push_back({"wide", {{0, 1}}});
+  deletion.timeout_ms = 60'000;
+  for (const bool changes : {false, true}) {
+    if (changes) {
+      client_.Call<protocol::DeleteRecordsRequest, protocol::DeleteRecordsResponse>(deletion, 2);
+      CreateTopic("another");
+    }
+    Append("wide", {"a"}, 1);
+    Send(60'000);
+    ASSERT_EQ(Receive(), std::set{1});
+  }
+  EXPECT_EQ(log_start_max_, 1) << "the idle partition 0 was read again";
+}
+
 TEST_F(FetchTest, WithoutRoomForSessionsClientsGetNone) {
   InProcessBroker none({.properties = {{"max.incremental.fetch.session.cache.slots", "0"}}});
   client_ = none.Connect();

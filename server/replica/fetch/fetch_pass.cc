@@ -96,6 +96,7 @@ FetchPass::Progress FetchPass::Run() {
   while (next_ < items_.size()) {
     const Outcome outcome = ReadOne(items_[next_], answers_[next_]);
     answers_[next_].awaits_disk = outcome == Outcome::kWouldBlock && skips_missing_;
+    leaves_out_records_ |= answers_[next_].awaits_disk;
     if (outcome == Outcome::kRead || answers_[next_].awaits_disk) {
       // The records and the high watermark that were read may be those of the next leader.
       if (limits_.follower >= BrokerId(0) && answers_[next_].error == ErrorCode::kNone &&
@@ -180,7 +181,11 @@ FetchPass::Outcome FetchPass::ReadOne(const FetchItem& item, FetchedPartition& a
   }
   if (answer.diverging_epoch || from >= UpperBound(offsets)) return Outcome::kRead;
   const bool may_pause = limits_.follower >= BrokerId(0) && item.partition->replicas != nullptr;
-  return may_pause ? ReadForFollower(item, offsets, answer) : ReadBatches(item, offsets, answer);
+  const Outcome outcome =
+      may_pause ? ReadForFollower(item, offsets, answer) : ReadBatches(item, offsets, answer);
+  leaves_out_records_ |=
+      outcome == Outcome::kRead && answer.error == ErrorCode::kNone && answer.view.bytes == 0;
+  return outcome;
 }
 
 void FetchPass::SetOffsets(const engine::LogOffsets& offsets, FetchedPartition& answer) const {

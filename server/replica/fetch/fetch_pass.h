@@ -80,6 +80,8 @@ class FetchPass {
   void LimitBytesOnLoop(std::size_t bytes) { loop_bytes_left_ = std::min(loop_bytes_left_, bytes); }
   // A read was left out, since the account must wait.
   bool awaits_memory() const { return awaits_memory_; }
+  // A partition has records and got none, for a limit or a slow read.
+  bool leaves_out_records() const { return leaves_out_records_; }
 
  private:
   enum class Outcome {
@@ -121,6 +123,7 @@ class FetchPass {
   bool must_answer_ = false;
   ColdReads* cold_ = nullptr;
   bool awaits_memory_ = false;
+  bool leaves_out_records_ = false;
   bool skips_missing_ = false;
 };
 

@@ -17,6 +17,8 @@ namespace {
 // A session is safe from eviction for this long after its creation or its last use.
 constexpr std::chrono::minutes kSafeFromEviction{2};
 
+constexpr std::chrono::milliseconds kIdleMin{500}, kIdleMax{60'000};
+
 // A partition in a session takes 200 bytes, or 400 while it is idle, and all of them a sixteenth of
 // the memory at most.
 constexpr std::size_t kMemoryPerPartition = std::size_t{16} * 400;
@@ -87,21 +89,23 @@ FetchScope FetchSessionCache::Continue(Slot& slot, const FetchSessionRequest& re
                    .session_id = session.id(),
                    .next_epoch = session.epoch(),
                    .targets = {}};
-  ListTargets(slot, Activation::kNoticed, scope);
+  const bool is_current = std::exchange(slot.generation, request.generation) == request.generation;
+  const bool stay_idle = is_current && clock_.Now() < slot.idle_until;
+  ListTargets(slot, stay_idle ? Activation::kNoticed : Activation::kAll, scope);
   return scope;
 }
 
 void FetchSessionCache::ListTargets(Slot& slot, Activation which, FetchScope& scope) const {
   FetchSession& session = slot.session;
-  const TimePoint now = clock_.Now();
-  if (which == Activation::kAll || now >= slot.idle_until) {
+  if (which == Activation::kAll) {
     session.ActivateAll();
-    slot.idle_until = now + kIdleMax;
+    slot.idle_until =
+        clock_.Now() + std::clamp(kIdleTimePerPartition * std::ssize(session), kIdleMin, kIdleMax);
   } else {
     session.ActivateNoticed();
   }
   scope.targets = session.Targets();
-  scope.idle = {session.size() - scope.targets.size(), session.notices(), slot.idle_until};
+  scope.idle = {session.size() - scope.targets.size(), session.notices()};
 }
 
 void FetchSessionCache::Activate(FetchScope& scope, Activation which) {

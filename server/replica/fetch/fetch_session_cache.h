@@ -30,6 +30,8 @@ struct FetchSessionRequest {
   TopicNaming naming = TopicNaming::kByName;
   std::vector<FetchTarget> wanted;
   std::vector<ForgottenTarget> forgotten;
+  // Differs whenever leaders, topics or ACLs may have changed. To be taken before they are read.
+  std::uint64_t generation = 0;
 };
 
 // The partitions that one fetch is to read, and what its session makes of the answer.
@@ -51,10 +53,6 @@ struct FetchScope {
   struct Idle {
     std::size_t count = 0;
     std::shared_ptr<LogNotices> notices{};  // null if there are none
-    // When all are to be read again: no log reports a revoked ACL or a new log start offset.
-    TimePoint until{};
-
-    bool IsDue(TimePoint now) const { return now >= until || !notices->empty(); }
   };
   Idle idle{};
 
@@ -78,7 +76,9 @@ class FetchSessionCache {
  public:
   // Only a session of so many partitions has idle ones.
   static constexpr std::size_t kLargeSession = 16;
-  static constexpr std::chrono::milliseconds kIdleMax{500};
+  // No log reports a new log start offset, so all partitions are read again after this time for
+  // each of them. That costs the same per second in a session of any size.
+  static constexpr std::chrono::milliseconds kIdleTimePerPartition{5};
 
   FetchSessionCache(std::size_t slots, Clock& clock,
                     std::size_t partitions_max = limits::kFetchSessionPartitionsMax);
@@ -114,7 +114,9 @@ class FetchSessionCache {
   struct Slot {
     Slot(std::int32_t id, TopicNaming naming) : session(id, naming) {}
     FetchSession session;
-    TimePoint idle_until;  // guarded like `session`
+    // Guarded like `session`. Idle partitions stay so until then, and in this generation.
+    TimePoint idle_until;
+    std::uint64_t generation = 0;
     Mutex mutex;
     bool is_large = false;
     TimePoint created;

@@ -274,11 +274,11 @@ TEST_F(IdlePartitionsTest, AFetchVisitsOnlyThoseWithNews) {
   EXPECT_EQ(cache_.metrics().partitions, kCount);
   int wake_ups = 0;
   scope.idle.notices->Watch([&] { ++wake_ups; });
-  EXPECT_FALSE(scope.idle.IsDue(clock_.Now()));
+  EXPECT_TRUE(scope.idle.notices->empty());
   logs_[3]->Put();
   logs_[5]->Close();
   EXPECT_EQ(wake_ups, 1);
-  EXPECT_TRUE(scope.idle.IsDue(clock_.Now()));
+  EXPECT_FALSE(scope.idle.notices->empty());
   cache_.Activate(scope, Activation::kNoticed);
   ASSERT_EQ(scope.targets.size(), 3U);
   EXPECT_EQ(scope.targets[0].partition, PartitionId(7));
@@ -287,13 +287,29 @@ TEST_F(IdlePartitionsTest, AFetchVisitsOnlyThoseWithNews) {
   EXPECT_EQ(Next(id_, 3).targets.size(), 3U) << "news from before the watch count too";
 }
 
-TEST_F(IdlePartitionsTest, AllAreVisitedRegularly) {
-  clock_.Advance(FetchSessionCache::kIdleMax);
-  const FetchScope scope = Next(id_, 2);
+TEST_F(IdlePartitionsTest, AllAreVisitedAtARateThatDoesNotDependOnTheirNumber) {
+  clock_.Advance(FetchSessionCache::kIdleTimePerPartition * (kCount - 1));
+  EXPECT_TRUE(Next(id_, 2).targets.empty());
+  clock_.Advance(FetchSessionCache::kIdleTimePerPartition);
+  const FetchScope scope = Next(id_, 3);
   EXPECT_EQ(scope.targets.size(), kCount);
   EXPECT_EQ(logs_[0]->watchers(), 0U);
   MakeIdle(scope);
-  EXPECT_TRUE(Next(id_, 3).targets.empty());
+  EXPECT_TRUE(Next(id_, 4).targets.empty());
+}
+
+TEST_F(IdlePartitionsTest, AllAreVisitedOnceAfterAChangeOfMetadata) {
+  const auto next = [&](std::int32_t epoch) {
+    return cache_.Begin({.session_id = id_,
+                         .session_epoch = epoch,
+                         .wanted = {},
+                         .forgotten = {},
+                         .generation = 1});
+  };
+  const FetchScope scope = next(2);
+  EXPECT_EQ(scope.targets.size(), kCount);
+  MakeIdle(scope);
+  EXPECT_TRUE(next(3).targets.empty());
 }
 
 TEST_F(IdlePartitionsTest, TheClientMayNameOrForgetThem) {

@@ -34,6 +34,7 @@ class PartitionIndex {
   const Cursor::Topic* FindTopic(Cursor& cursor, std::string_view topic) const;
   const PartitionPtr* Find(Cursor& cursor, std::string_view topic, PartitionId partition) const;
   std::vector<TopicPtr> Topics() const;
+  std::uint64_t version() const { return version_; }
 
  private:
   std::shared_ptr<const Cursor::Snapshot> snapshot() const EXCLUDES(mutex_);

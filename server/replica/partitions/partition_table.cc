@@ -102,6 +102,8 @@ class OwnPartitions {
     return entry != nullptr ? *entry : nullptr;
   }
 
+  std::uint64_t version() const { return topics_.version(); }
+
   bool HasNoLog(std::string_view topic, PartitionId partition) const {
     PartitionTable::Cursor cursor;
     const MutexLock lock(mutex_);
@@ -531,6 +533,7 @@ class MetadataPartitionTable final : public PartitionTable {
     if (found != nullptr && must_lead && !found->leads) return nullptr;
     return found;
   }
+  std::uint64_t version() const override { return partitions_->version(); }
   bool IsOffline(std::string_view topic, PartitionId partition) const override {
     return partitions_->HasNoLog(topic, partition);
   }

@@ -87,6 +87,9 @@ class PartitionTable {
     return must_lead ? Find(topic, partition) : FindReplica(topic, partition);
   }
 
+  // Rises whenever a lookup may have another result.
+  virtual std::uint64_t version() const { return 0; }
+
   // Of a partition that this broker leads: true when its log did not open, false as long as the
   // table has not come to it (the metadata are known to all a moment earlier).
   virtual bool IsOffline(std::string_view topic, PartitionId partition) const = 0;
