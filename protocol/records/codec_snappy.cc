@@ -26,6 +26,11 @@ constexpr std::size_t kBlockInputBytes = std::size_t{32} << 10;
 // element makes 64 bytes out of 3, so a block of n bytes never gives more than 22 n.
 constexpr std::size_t kExpansionMax = 22;
 
+bool StartsWithHeader(std::span<const std::byte> bytes) {
+  return bytes.size() >= kStreamHeaderBytes &&
+         AsText(bytes.first(kStreamMagic.size())) == kStreamMagic;
+}
+
 class SnappyReader final : public Decompressor {
  public:
   explicit SnappyReader(std::span<const std::byte> input)
@@ -45,11 +50,6 @@ class SnappyReader final : public Decompressor {
   }
 
  private:
-  static bool StartsWithHeader(std::span<const std::byte> bytes) {
-    return bytes.size() >= kStreamHeaderBytes &&
-           AsText(bytes.first(kStreamMagic.size())) == kStreamMagic;
-  }
-
   // The next raw block; empty at the end.
   Result<std::span<const std::byte>> NextBlock() {
     if (!framed_) return std::exchange(rest_, {});
@@ -158,6 +158,13 @@ class SnappyWriter final : public Compressor {
 
 std::unique_ptr<Decompressor> MakeSnappyDecompressor(std::span<const std::byte> input) {
   return std::make_unique<SnappyReader>(input);
+}
+
+std::size_t RawSnappySize(std::span<const std::byte> input) {
+  std::size_t size = 0;
+  const bool is_raw = !StartsWithHeader(input) &&
+                      snappy::GetUncompressedLength(AsText(input).data(), input.size(), &size);
+  return is_raw ? size : 0;
 }
 
 std::unique_ptr<Compressor> MakeSnappyCompressor() { return std::make_unique<SnappyWriter>(); }

@@ -22,6 +22,9 @@ std::unique_ptr<Compressor> MakeSnappyCompressor();
 std::unique_ptr<Compressor> MakeLz4Compressor(int level);
 std::unique_ptr<Compressor> MakeZstdCompressor(int level);
 
+// What `input` claims, if it is one raw block; otherwise 0.
+std::size_t RawSnappySize(std::span<const std::byte> input);
+
 // In one go: zstd then knows the size ahead and takes smaller tables, ten times faster for the
 // small batches of the coordinators.
 Result<std::string> CompressZstd(int level, std::span<const std::byte> input);

@@ -8,6 +8,7 @@
 #include "protocol/base/process_memory.h"
 #include "protocol/base/shared_bytes.h"
 #include "protocol/records/codec_streams.h"
+#include "protocol/records/gzip_member.h"
 
 namespace gneiss::records {
 namespace {
@@ -71,6 +72,11 @@ std::unique_ptr<Decompressor> Decompressor::Create(Codec codec, std::span<const 
       return MakeZstdDecompressor(input);
   }
   std::unreachable();  // BatchHeader::Parse lets no other codec pass
+}
+
+std::size_t SizeDecompressedAtOnce(Codec codec, std::span<const std::byte> input) {
+  if (codec == Codec::kGzip) return GzipMemberSize(input).value_or(0);
+  return codec == Codec::kSnappy ? RawSnappySize(input) : 0;
 }
 
 std::unique_ptr<Compressor> Compressor::Create(Codec codec, int level) {

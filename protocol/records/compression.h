@@ -58,6 +58,10 @@ class Compressor {
   Compressor() = default;
 };
 
+// The size of `input` after decompression, if it states one and would be decompressed in a single
+// step, which no limit interrupts. Otherwise 0. Nothing vouches for it.
+std::size_t SizeDecompressedAtOnce(Codec codec, std::span<const std::byte> input);
+
 Result<std::string> Compress(Codec codec, int level, std::span<const std::byte> input);
 
 // Fails with kMessageTooLarge as soon as the output would pass `bytes_max`; memory grows with the

@@ -276,6 +276,19 @@ TEST(SnappyTest, ARawBlockWithoutTheStreamIsRead) {
   EXPECT_EQ(Expand(Codec::kSnappy, raw + raw).error().code, Errc::kCorrupt);
 }
 
+TEST(SizeDecompressedAtOnceTest, IsThatOfARawSnappyBlockOrAGzipMember) {
+  const std::string plain = Text(300'000);
+  std::string raw;
+  snappy::Compress(plain.data(), plain.size(), &raw);
+  EXPECT_EQ(SizeDecompressedAtOnce(Codec::kSnappy, AsBytes(raw)), plain.size());
+  EXPECT_EQ(SizeDecompressedAtOnce(Codec::kGzip, AsBytes(Squeeze(Codec::kGzip, plain))),
+            plain.size());
+  for (const Codec codec : {Codec::kNone, Codec::kSnappy, Codec::kLz4, Codec::kZstd}) {
+    EXPECT_EQ(SizeDecompressedAtOnce(codec, AsBytes(Squeeze(codec, plain))), 0U);
+    EXPECT_EQ(SizeDecompressedAtOnce(codec, {}), 0U);
+  }
+}
+
 TEST(SnappyTest, JoinedStreamsAreOne) {
   const std::string two = Squeeze(Codec::kSnappy, "one ") + Squeeze(Codec::kSnappy, "two");
   EXPECT_EQ(Expand(Codec::kSnappy, two).value(), "one two");

@@ -73,8 +73,8 @@ inline constexpr std::size_t kOffsetsPerLookup = 1000;
 // costs 50 us of CPU on a virtual machine; checking 1 MB of 1 KB records takes 30 us, 64 KB of lz4
 // or zstd (unpacked: 256 KB at most) 70 to 150. What unpacks to more is begun again on a thread.
 inline constexpr std::size_t kValidatedBytesOnLoopMax = std::size_t{1} << 20;
-inline constexpr std::size_t kCompressedBytesOnLoopMax = std::size_t{64} << 10;
-inline constexpr std::size_t kUnpackedBytesOnLoopMax = std::size_t{256} << 10;  // of one batch
+inline constexpr std::size_t kCompressedBytesOnLoopMax = std::size_t{64} << 10;  // lz4, snappy: 2x
+inline constexpr std::size_t kUnpackedBytesOnLoopMax = std::size_t{256} << 10;   // of one batch
 inline constexpr std::size_t kRequestUnpackedBytesOnLoopMax = std::size_t{1} << 20;
 
 // A fetch reads at most this much upon its event loop, a matter of a millisecond when the batches

@@ -19,7 +19,7 @@
 #include "engine/api/commit_burst.h"
 #include "engine/api/producer_list.h"
 #include "protocol/base/big_endian.h"
-#include "protocol/records/gzip_member.h"
+#include "protocol/records/compression.h"
 #include "protocol/records/record_batch.h"
 #include "protocol/records/validate.h"
 #include "protocol/wire/reader.h"
@@ -219,13 +219,11 @@ bool IsTooLargeForLoop(const ProduceRequest& request) {
       const SharedBytes batch = partition.records->Contiguous();
       bytes += batch.size();
       const auto codec = static_cast<records::Codec>(AttributesOf(batch) & records::kCodecMask);
-      // Without entropy coding a byte takes half the time.
+      if (codec == records::Codec::kNone) continue;
       const bool is_fast = codec == records::Codec::kLz4 || codec == records::Codec::kSnappy;
-      if (codec != records::Codec::kNone) compressed_bytes += batch.size() / (is_fast ? 2 : 1);
-      // Such a batch is decompressed whole before a limit can stop that.
-      if (codec == records::Codec::kGzip &&
-          records::GzipMemberSize(batch.view().subspan(records::kHeaderBytes)) >
-              limits::kUnpackedBytesOnLoopMax)
+      compressed_bytes += batch.size() / (is_fast ? 2 : 1);
+      if (records::SizeDecompressedAtOnce(codec, batch.view().subspan(records::kHeaderBytes)) >
+          limits::kUnpackedBytesOnLoopMax)
         return true;
     }
   }
