@@ -14,8 +14,8 @@
 #include "protocol/base/shared_bytes.h"
 #include "protocol/fuzz/allocations.h"
 #include "protocol/records/compression.h"
-#include "protocol/records/context_pool.h"
 #include "protocol/records/gzip_member.h"
+#include "protocol/records/testing/zlib_reference.h"
 
 namespace {
 
@@ -50,15 +50,7 @@ void CompareWithZlib(std::string member) {
   for (std::size_t i = 0; i < 4; ++i)
     member[member.size() - 8 + i] = static_cast<char>(crc >> (8 * i));
   if (!InflateGzipMember(AsBytes(member), out)) return;
-
-  std::string reference(fast.size(), '\0');
-  const PooledContext<InflateKind<16 + MAX_WBITS>> stream;
-  stream->next_in = Raw(AsBytes(member).data());
-  stream->avail_in = static_cast<uInt>(member.size());
-  stream->next_out = Raw(AsBytes(reference).data());
-  stream->avail_out = static_cast<uInt>(reference.size());
-  CHECK_EQ(inflate(stream.get(), Z_FINISH), Z_STREAM_END);
-  CHECK(fast == reference);
+  CHECK(records::testing::InflateByZlib(member, fast.size()) == fast);
 }
 
 }  // namespace

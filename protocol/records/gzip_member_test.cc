@@ -9,6 +9,7 @@
 #include <string>
 
 #include "protocol/base/shared_bytes.h"
+#include "protocol/records/testing/zlib_reference.h"
 
 namespace gneiss::records {
 namespace {
@@ -48,20 +49,6 @@ std::optional<std::string> InflateFast(const std::string& member) {
   return out;
 }
 
-std::optional<std::string> InflateByZlib(const std::string& member) {
-  z_stream stream{};
-  EXPECT_EQ(inflateInit2(&stream, kGzipFraming), Z_OK);
-  std::string out(std::size_t{32} << 10, '\0');
-  stream.next_in = Raw(AsBytes(member).data());
-  stream.avail_in = static_cast<uInt>(member.size());
-  stream.next_out = Raw(AsBytes(out).data());
-  stream.avail_out = static_cast<uInt>(out.size());
-  const bool is_valid = inflate(&stream, Z_FINISH) == Z_STREAM_END;
-  out.resize(stream.total_out);
-  inflateEnd(&stream);
-  return is_valid ? std::optional(out) : std::nullopt;
-}
-
 // Gives `member` the trailer of what ISA-L alone decodes, so that no checksum hides a difference.
 bool FitTrailer(std::string& member) {
   const auto state = std::make_unique_for_overwrite<inflate_state>();
@@ -99,7 +86,7 @@ TEST(GzipMemberTest, NothingIsAcceptedThatZlibRejects) {
       char& byte = member[random() % (i % 2 == 0 ? 60 : member.size())];
       byte = static_cast<char>(byte ^ (1 << (random() % 8)));
       const bool isal_accepts = i % 10 != 9 && FitTrailer(member);
-      const auto fast = InflateFast(member), reference = InflateByZlib(member);
+      const auto fast = InflateFast(member), reference = testing::InflateByZlib(member, 32 << 10);
       ASSERT_TRUE(!fast || fast == reference) << "seed " << seed << ", change " << i;
       accepted += fast ? 1 : 0;
       only_by_isal += isal_accepts && !reference ? 1 : 0;
