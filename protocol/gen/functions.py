@@ -94,6 +94,8 @@ class Code:
     def write(self, field: Field, tagged: bool) -> list[str]:
         value = "value." + member(field)
         nullable = "Nullable" if field.null else ""
+        if field.is_array and field.base == "i32" and not field.null:
+            return call("out.WriteInt32Array(", [self.form(field), value])
         if field.is_array:
             element = "Write(out, version, element);"
             if field.base in PRIMITIVES:

@@ -63,6 +63,11 @@ void Writer::WriteSize(Form form, std::size_t size) {
   }
 }
 
+[[gnu::flatten]] void Writer::WriteInt32Array(Form form, std::span<const std::int32_t> values) {
+  WriteSize(form, values.size());
+  for (const std::int32_t value : values) WriteInt(value);
+}
+
 void Writer::WriteNullSize(Form form) {
   if (form == Form::kCompact) {
     WriteUnsignedVarint(0);

@@ -42,6 +42,8 @@ class Writer {
 
   std::size_t size() const { return buffer_.size() + referenced_; }
 
+  void Reserve(std::size_t bytes) { buffer_.reserve(bytes); }
+
   void WriteBool(bool value) { WriteInt<std::uint8_t>(value ? 1 : 0); }
   void WriteInt8(std::int8_t value) { WriteInt(value); }
   void WriteInt16(std::int16_t value) { WriteInt(value); }
@@ -73,6 +75,7 @@ class Writer {
   void WriteNullableRecords(Form form, const std::optional<Records>& value,
                             Null null = Null::kAllowed);
 
+  void WriteInt32Array(Form form, std::span<const std::int32_t> values);
   template <class T, class WriteOne>
   void WriteArray(Form form, const std::vector<T>& value, WriteOne write_one) {
     WriteSize(form, value.size());

@@ -135,6 +135,7 @@ class GroupOffsetQuery {
   ErrorCode AskForTopic(const AskedGroup& group, const AskedTopic& asked, const TopicImage* topic,
                         AnsweredTopic& answered) {
     std::span<const std::int32_t> rest = asked.partition_indexes;
+    answered.partitions.reserve(rest.size());
     do {
       const auto some = rest.first(std::min(rest.size(), limits::kOffsetsPerLookup));
       rest = rest.subspan(some.size());
@@ -228,6 +229,7 @@ OffsetFetchResponse OnlyAnswer(AnsweredGroup group, const AskedGroup& asked, std
   for (AnsweredTopic& topic : group.topics) {
     auto& answered = response.topics.emplace_back();
     answered.name = std::move(topic.name);
+    answered.partitions.reserve(topic.partitions.size());
     for (AnsweredPartition& partition : topic.partitions) {
       answered.partitions.push_back({.partition_index = partition.partition_index,
                                      .committed_offset = partition.committed_offset,

@@ -7,7 +7,6 @@
 #include <span>
 #include <string>
 
-#include "protocol/base/big_endian.h"
 #include "protocol/base/result.h"
 #include "protocol/wire/reader.h"
 #include "protocol/wire/writer.h"
@@ -31,10 +30,12 @@ inline constexpr std::int16_t kCoordinatorKeyVersion = 0;
 // longer than its format can hold.
 template <class Message>
 Result<std::string> EncodeTagged(std::int16_t tag, const Message& message, std::int16_t version) {
-  std::string bytes(sizeof tag, '\0');
-  StoreBigEndian(bytes.data(), tag);
-  GNEISS_ASSIGN_OR_RETURN(const std::string fields, wire::EncodeToString(message, version));
-  return bytes + fields;
+  constexpr std::size_t kUsualBytes = 64;  // of an offset's key or value
+  wire::Writer out;
+  out.Reserve(kUsualBytes);
+  out.WriteInt16(tag);
+  GNEISS_RETURN_IF_ERROR(message.Encode(out, version));
+  return out.TakeString();
 }
 
 template <class Key>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -54,10 +55,15 @@ SplitCommit<Response> SplitOffsetCommit(const MetadataImage& image, const Access
                                         Topics topics, CommitNaming naming,
                                         protocol::ErrorCode refusal) {
   using protocol::ErrorCode;
+  constexpr std::size_t kCommitItemsReservedMax = 256;  // all may be refused
   SplitCommit<Response> split;
   const ErrorCode unknown_topic = naming == CommitNaming::kById
                                       ? ErrorCode::kUnknownTopicId
                                       : ErrorCode::kUnknownTopicOrPartition;
+  std::size_t partitions = 0;
+  for (const auto& topic : topics) partitions += topic.partitions.size();
+  split.slots.reserve(std::min(partitions, kCommitItemsReservedMax));
+  split.items.reserve(split.slots.capacity());
   for (auto& topic : topics) {
     const std::shared_ptr<const TopicImage> known = FindTopic(image, topic, naming);
     const bool has_no_name = known == nullptr && naming == CommitNaming::kById;
@@ -71,6 +77,7 @@ SplitCommit<Response> SplitOffsetCommit(const MetadataImage& image, const Access
     auto& answer = split.response.topics.emplace_back();
     answer.name = std::move(topic.name);
     answer.topic_id = topic.topic_id;
+    answer.partitions.reserve(topic.partitions.size());
     for (auto& partition : topic.partitions) {
       const auto index = static_cast<std::size_t>(partition.partition_index);  // negative: large
       auto& slot = answer.partitions.emplace_back();

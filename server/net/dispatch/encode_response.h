@@ -22,6 +22,8 @@ Status EncodeResponse(RequestContext& ctx, Response& response, wire::Writer& out
   protocol::ErrorCodesOf<Response>::ForEach(response, [&ctx](std::int16_t code) {
     if (code != ToWire(protocol::ErrorCode::kNone)) ctx.CountError(code);
   });
+  constexpr std::size_t kSmallResponseBytes = 256;
+  out.Reserve(kSmallResponseBytes);
   return response.Encode(out, ctx.version());
 }
 

@@ -106,6 +106,8 @@ void GroupOffsets::BeginCommit(GroupEntry& group, const CommitRequest& request, 
   write.group = group.name;
   write.transaction = request.transaction;
   write.incarnation = group.incarnation;
+  write.records.reserve(request.items.size());
+  write.offsets.reserve(request.items.size());
   const bool is_cursor = group.name == kUpstreamGroup;
   for (std::size_t i = 0; i < request.items.size(); ++i) {
     const CommitItem& item = request.items[i];
@@ -212,6 +214,7 @@ FetchedOffsets GroupOffsets::Fetch(const std::string& name,
   const GroupEntry* found = groups_.Find(name);
   if (found != nullptr) fetched.error = found->state->CheckFetch(reader);
   if (fetched.error != ErrorCode::kNone) return fetched;
+  fetched.offsets.reserve(wanted.size());
   for (const TopicPartition& tp : wanted) {
     FetchedOffset& one = fetched.offsets.emplace_back(FetchedOffset{.tp = tp});
     if (found == nullptr) continue;
