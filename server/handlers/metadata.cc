@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <ranges>
 #include <string>
 #include <unordered_set>
 #include <utility>
@@ -45,9 +46,31 @@ constexpr std::int16_t kFirstVersionWithNullForAll = 1;
 constexpr std::int16_t kFirstVersionWithListenerError = 6;
 constexpr std::int16_t kFirstVersionByTopicId = 12;
 
-// Empty lists of broker ids. Allocating two for each partition took 40 % of a request's CPU time.
-constexpr std::size_t kSpareIdListsMax = 2048;
-thread_local std::vector<std::vector<std::int32_t>> spare_id_lists;
+// SparePartitions keeps the partitions of earlier responses, to be overwritten. Allocating two
+// lists of broker ids for each takes 40 % of a request's CPU time. Threads: one.
+class SparePartitions {
+ public:
+  using List = std::vector<MetadataResponse::MetadataResponsePartition>;
+
+  List Take() {
+    if (lists_.empty()) return {};
+    List list = std::move(lists_.back());
+    lists_.pop_back();
+    kept_ -= list.capacity();
+    return list;
+  }
+  void Keep(List& list) {
+    if (list.empty() || kept_ + list.capacity() > kKeptMax) return;
+    kept_ += list.capacity();
+    lists_.push_back(std::move(list));
+  }
+
+ private:
+  static constexpr std::size_t kKeptMax = 1024;
+  std::vector<List> lists_;
+  std::size_t kept_ = 0;
+};
+thread_local SparePartitions spare_partitions;
 
 // The whole request is refused when it names a topic in a way that its version does not know.
 ErrorCode CheckRequest(const MetadataRequest& request, std::int16_t version) {
@@ -220,14 +243,16 @@ class MetadataAnswer {
     answer.topic_id = topic.id;
     answer.is_internal = IsInternalTopic(topic.name);
     AddOperations(answer);
+    answer.partitions = spare_partitions.Take();
     answer.partitions.resize(topic.partitions.size());
     for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
       const PartitionImage& partition = topic.partitions[i];
       MetadataResponse::MetadataResponsePartition& described = answer.partitions[i];
       described.partition_index = static_cast<std::int32_t>(i);
       described.leader_epoch = partition.leader_epoch.value();
-      AddIds(partition.replicas, described.replica_nodes);
-      AddIds(partition.isr, described.isr_nodes);
+      SetIds(partition.replicas, described.replica_nodes);
+      SetIds(partition.isr, described.isr_nodes);
+      described.offline_replicas.clear();
       for (const BrokerId replica : partition.replicas) {
         if (!brokers_.IsLive(replica)) described.offline_replicas.push_back(replica.value());
       }
@@ -258,13 +283,9 @@ class MetadataAnswer {
     }
   }
 
-  static void AddIds(const std::vector<BrokerId>& brokers, std::vector<std::int32_t>& ids) {
-    if (auto& spare = spare_id_lists; !spare.empty()) {
-      ids = std::move(spare.back());
-      spare.pop_back();
-    }
-    ids.reserve(brokers.size());
-    for (const BrokerId broker : brokers) ids.push_back(broker.value());
+  static void SetIds(const std::vector<BrokerId>& brokers, std::vector<std::int32_t>& ids) {
+    ids.resize(brokers.size());
+    for (std::size_t i = 0; i < ids.size(); ++i) ids[i] = brokers[i].value();
   }
 
   LoopShare share_;
@@ -367,14 +388,9 @@ void LogSkippedCreation(const BrokerConfig& config, const MetadataResponse& resp
 }  // namespace
 
 void MetadataHandler::Recycle(Response& response) {
-  auto& spare = spare_id_lists;
-  for (TopicAnswer& topic : response.topics) {
-    for (auto& partition : topic.partitions) {
-      if (spare.size() >= kSpareIdListsMax) return;
-      spare.emplace_back(std::move(partition.replica_nodes)).clear();
-      spare.emplace_back(std::move(partition.isr_nodes)).clear();
-    }
-  }
+  // The next request is likely to name the same topics in the same order.
+  for (TopicAnswer& topic : response.topics | std::views::reverse)
+    spare_partitions.Keep(topic.partitions);
 }
 
 boost::asio::awaitable<MetadataHandler::Response> MetadataHandler::Handle(RequestContext& ctx,

@@ -80,6 +80,20 @@ TEST_F(MetadataTest, EveryVersionDescribesTheTopicAndThisBroker) {
   }
 }
 
+TEST_F(MetadataTest, NothingOfAnEarlierResponseRemains) {
+  CreateTopic(client_, "2", 2);
+  CreateTopic(client_, "5", 5);
+  for (const int count : {5, 2, 5, 5, 2}) {
+    const MetadataResponse response = Metadata(client_, {ByName(std::to_string(count))}, 12);
+    ASSERT_THAT(response.topics.at(0).partitions, SizeIs(count));
+    for (int index = 0; const auto& partition : response.topics[0].partitions) {
+      EXPECT_EQ(partition.partition_index, index++);
+      EXPECT_EQ(partition.replica_nodes, std::vector{1});
+      EXPECT_EQ(partition.isr_nodes, std::vector{1});
+    }
+  }
+}
+
 TEST_F(MetadataTest, NullMeansAllTopicsAndInVersionZeroEmptyDoes) {
   CreateTopic(client_, "b");
   CreateTopic(client_, "a");
