@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <sys/resource.h>
+
 #include <chrono>
 #include <cstddef>
 
@@ -23,8 +25,24 @@ class BurstLimit {
     return bytes_ <= kWindowBytesMax;
   }
 
-  // After a write that took so long it writes no more for a while.
-  static bool IsSlow(TimePoint::duration write) { return write >= kSlow; }
+  // Times one write. After a slow one the thread writes no more for a while. Time in which it only
+  // lacked a CPU says nothing about the disk, and another thread would have needed one too.
+  class Timer {
+   public:
+    explicit Timer(TimePoint now) : began_(now) {}
+    bool IsSlow(TimePoint now) const {
+      return now - began_ >= kSlowAnyway || (now - began_ >= kSlow && Sleeps() != sleeps_);
+    }
+
+   private:
+    static long Sleeps() {
+      rusage usage{};
+      ::getrusage(RUSAGE_THREAD, &usage);
+      return usage.ru_nvcsw;
+    }
+    const TimePoint began_;
+    const long sleeps_ = Sleeps();
+  };
   void Pause(TimePoint now) { not_before_ = now + kPause; }
 
  private:
@@ -32,7 +50,7 @@ class BurstLimit {
   static constexpr std::size_t kBytesMax = std::size_t{64} << 10;
   static constexpr std::size_t kWindowBytesMax = std::size_t{1} << 20;
   static constexpr std::chrono::milliseconds kWindow{100};
-  static constexpr std::chrono::milliseconds kSlow{5}, kPause{5000};
+  static constexpr std::chrono::milliseconds kSlow{5}, kSlowAnyway{50}, kPause{5000};
 
   TimePoint not_before_{};
   TimePoint since_{};
