@@ -20,6 +20,7 @@ gneiss_test(replication_test
     replica_fetcher_test.cc
     fetched_batches_test.cc
     follower_state_test.cc
+    link_mailbox_test.cc
     link_session_test.cc
     log_dir_speeds_test.cc
   DEPS gneiss_server_testing)

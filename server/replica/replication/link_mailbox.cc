@@ -18,7 +18,7 @@ void LinkMailbox::TellWorked(const Ticket& ticket, Status status) {
   const TimePoint now = Clock::System().Now();
   const MutexLock lock(mutex_);
   mail_.worked.push_back({ticket, std::move(status), now});
-  changed_.NotifyAll();
+  if (HasEnough()) changed_.NotifyAll();
 }
 
 void LinkMailbox::TellStop() {
@@ -28,9 +28,10 @@ void LinkMailbox::TellStop() {
   changed_.NotifyAll();
 }
 
-LinkMailbox::Mail LinkMailbox::Take(std::optional<TimePoint> until) {
+LinkMailbox::Mail LinkMailbox::Take(std::optional<TimePoint> until, std::size_t worked_min) {
   const MutexLock lock(mutex_);
-  while (mail_.empty()) {
+  worked_min_ = worked_min;
+  while (!HasEnough()) {
     if (!until) {
       changed_.Wait(mutex_);
       continue;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -48,8 +49,9 @@ class LinkMailbox {
   void TellWorked(const Ticket& ticket, Status status) EXCLUDES(mutex_);
   void TellStop() EXCLUDES(mutex_);
 
-  // Waits until there is some, or until then; without a time for ever.
-  Mail Take(std::optional<TimePoint> until) EXCLUDES(mutex_);
+  // Waits until there is some, or until then; without a time for ever. Fewer than `worked_min`
+  // results do not end the wait.
+  Mail Take(std::optional<TimePoint> until, std::size_t worked_min) EXCLUDES(mutex_);
   bool stopped() const EXCLUDES(mutex_);
 
   // Between the two TellStop ends a call, and so does Tell one that waits for news: a partition
@@ -60,9 +62,14 @@ class LinkMailbox {
   bool EndCall() EXCLUDES(mutex_);  // whether it was ended by Tell
 
  private:
+  bool HasEnough() const REQUIRES(mutex_) {
+    return mail_.stop || !mail_.changes.empty() || mail_.worked.size() >= worked_min_;
+  }
+
   mutable Mutex mutex_;
   CondVar changed_;
   Mail mail_ GUARDED_BY(mutex_);
+  std::size_t worked_min_ GUARDED_BY(mutex_) = 1;
   PeerConnection* connection_ GUARDED_BY(mutex_) = nullptr;
   WaitsFor waits_for_ GUARDED_BY(mutex_) = WaitsFor::kAnswer;
   bool given_up_ GUARDED_BY(mutex_) = false;

@@ -89,7 +89,9 @@ bool ReplicaFetcher::Gather() {
     const TimePoint now = Now();
     EndPauses(now);
     const std::optional<TimePoint> until = GatherUntil(now, patience);
-    LinkMailbox::Mail mail = mailbox_->Take(until);
+    // The next request waits for all writes of the round, so one wake-up will do.
+    const bool awaits_round = awaited_ > 0 && until == patience && reads_producers_in_ != round_;
+    LinkMailbox::Mail mail = mailbox_->Take(until, awaits_round ? awaited_ : 1);
     if (mail.stop) return false;
     if (mail.empty() && until && *until <= now) return true;
     TakeIn(std::move(mail));
@@ -450,6 +452,7 @@ bool ReplicaFetcher::ReadColdProducers(const LinkMailbox::Ticket& ticket, const 
       ids.push_back(header->producer_id);
   }
   if (ids.empty()) return false;
+  reads_producers_in_ = round_;
   options_.read_producers(log.log_dir_index(), [mailbox = mailbox_, ticket, ids = std::move(ids),
                                                 partition = slot.partition] {
     try {

@@ -161,7 +161,9 @@ class ReplicaFetcher {
   std::uint64_t round_ = 0;
   std::size_t writing_ = 0;  // logs that work
   std::size_t awaited_ = 0;  // those of them that got their work in this round
-  TimePoint hurry_until_;    // partitions came lately, and more may follow
+  // The last round in which an append had to wait for its producers to be read.
+  std::optional<std::uint64_t> reads_producers_in_;
+  TimePoint hurry_until_;  // partitions came lately, and more may follow
   // Answers of which some log still holds a part.
   std::vector<std::pair<std::weak_ptr<const void>, std::size_t>> held_;
   // The partitions of these log directories are not fetched until the slots with these numbers are
