@@ -152,8 +152,9 @@ int SyncAndNote(int fd, int (*sync)(int)) {
 }
 
 // A read of a mapped file makes no call that could be intercepted. But the broker first asks
-// mincore whether the pages are cached. While reads hang, those pages are reported as absent and
-// made inaccessible, and the thread that touches one waits in the signal handler.
+// mincore whether the pages are cached, except for a few that it has just written. While reads
+// hang, those pages are reported as absent and made inaccessible, and the thread that touches one
+// waits in the signal handler.
 const auto kPageBytes = static_cast<size_t>(::getpagesize());
 std::atomic<int> evictions = 0;
 struct sigaction previous_handler;

@@ -18,7 +18,7 @@ from stall_states import commit_of, fetch_commits
 from stall_workload import WRITERS, Workload
 
 IN_FLIGHT = 5
-BUSY_BYTES = 70_000  # within a second; more than SegmentOptions::busy_bytes
+BUSY_BYTES = 70_000  # within a second; over SegmentOptions::busy_bytes and Segment::kFreshBytes
 # After the transaction's timeout.
 ABORTED = (
     KafkaError.INVALID_PRODUCER_EPOCH,

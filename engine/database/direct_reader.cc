@@ -165,7 +165,8 @@ class DirectRead {
     while (!is_done_ && next_ < segment.end()) {
       const auto blocks = segment.BlocksFrom(next_, limits_.bytes_max - view_.bytes);
       if (!blocks) return false;
-      if (limits_.tier == ReadTier::kMemory && !IsResident(blocks->bytes)) return false;
+      if (limits_.tier == ReadTier::kMemory && !blocks->are_fresh && !IsResident(blocks->bytes))
+        return false;
       if (!ReadBlocks(blocks->mapping, blocks->bytes, segment.begin(), blocks->end)) return false;
     }
     return true;

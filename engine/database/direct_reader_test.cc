@@ -214,6 +214,8 @@ TEST_F(DirectReaderTest, AMisplacedBlockOfASegmentIsNotSkipped) {
 
 TEST_F(DirectReaderTest, AnEventLoopDoesNotReadAnEvictedSegment) {
   Append({"one"});
+  const auto segment = Partition()->segments().segments()->front();
+  ASSERT_TRUE(testing::ComesTrue([&] { return !segment->BlocksFrom(Offset(0), 1)->are_fresh; }));
   const int file = ::open(SegmentPath().c_str(), O_RDWR | O_CLOEXEC);
   EXPECT_EQ(::fsync(file), 0);
   EXPECT_EQ(::posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED), 0);
@@ -224,6 +226,13 @@ TEST_F(DirectReaderTest, AnEventLoopDoesNotReadAnEvictedSegment) {
   EXPECT_FALSE(ReadDirectly(Partition(), Offset(0), Everything(ReadTier::kMemory)));
   EXPECT_TRUE(ReadDirectly(Partition(), Offset(0), Everything()));
   EXPECT_TRUE(ReadDirectly(Partition(), Offset(0), Everything(ReadTier::kMemory)));
+}
+
+TEST_F(DirectReaderTest, OnlyTheLastFewBytesOfASegmentAreTakenToBeResident) {
+  Append({std::string(40'000, 'v')});
+  const auto segment = Partition()->segments().segments()->front();
+  EXPECT_FALSE(segment->BlocksFrom(Offset(0), 1)->are_fresh);
+  EXPECT_TRUE(testing::ComesTrue([&] { return segment->BlocksFrom(Append({"v"}), 1)->are_fresh; }));
 }
 
 TEST_F(DirectReaderTest, LostPagesFailPendingResponsesButNotLaterOnes) {

@@ -172,7 +172,12 @@ rocksdb::IOStatus Segment::Append(std::span<const Batch> batches, std::string* c
 }
 
 void Segment::Publish(std::vector<format::StateFact> facts) {
+  const TimePoint now = Clock::System().Now();
   MutexLock lock(mutex_);
+  if (now - fresh_since_ > kFreshTime / 2) {
+    fresh_since_ = now;
+    fresh_from_ = contents_.end;
+  }
   MergeFacts(std::move(facts), facts_);
   const auto known = static_cast<std::uint32_t>(contents_.entries.size());
   for (Block& block : new_blocks_) {

@@ -162,6 +162,8 @@ class Segment {
     std::shared_ptr<const FileMapping> mapping;
     std::span<const std::byte> bytes;
     Offset end;  // behind their last batch
+    // Written a moment ago, and so little that the page cache can be taken to have them.
+    bool are_fresh = false;
   };
   // From the block that holds `offset`, with about `bytes` of batches from there. Nothing if the
   // file cannot be mapped, or has ever lost pages. REQUIRES: offset < end().
@@ -192,6 +194,9 @@ class Segment {
   Facts facts() const EXCLUDES(mutex_);
 
  private:
+  static constexpr std::chrono::milliseconds kFreshTime{100};
+  static constexpr std::size_t kFreshBytes = std::size_t{32} << 10;
+
   struct Entry {
     Offset last_offset;
     std::uint32_t at = 0;  // of the value in the file
@@ -265,6 +270,9 @@ class Segment {
   // Null: not open, and the file holds nothing behind what is published.
   SegmentDirectory::WritableFile writable_ GUARDED_BY(mutex_);
   Contents contents_ GUARDED_BY(mutex_);
+  // The file from this position on was published at this time or later.
+  std::uint64_t fresh_from_ GUARDED_BY(mutex_) = 0;
+  TimePoint fresh_since_ GUARDED_BY(mutex_){};
   std::uint64_t synced_ GUARDED_BY(mutex_) = 0;  // so much of it
   std::uint64_t journaled_ GUARDED_BY(mutex_) = 0;
   std::uint64_t written_back_ GUARDED_BY(mutex_) = 0;

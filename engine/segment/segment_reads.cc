@@ -140,9 +140,12 @@ std::optional<Segment::Blocks> Segment::BlocksFrom(Offset offset, std::size_t by
   const bool is_all = behind == blocks.end();
   const auto range =
       batch->mapping->Slice(first->at, (is_all ? contents_.end : behind->at) - first->at);
+  const bool are_fresh = first->at >= fresh_from_ && contents_.end - first->at <= kFreshBytes &&
+                         Clock::System().Now() - fresh_since_ < kFreshTime;
   return Blocks{.mapping = std::move(batch->mapping),
                 .bytes = range,
-                .end = is_all ? EndLocked() : entries[behind->first_entry - 1].last_offset + 1};
+                .end = is_all ? EndLocked() : entries[behind->first_entry - 1].last_offset + 1,
+                .are_fresh = are_fresh};
 }
 
 // Resident pages are verified, too: readahead brings them from the disk unchecked.
