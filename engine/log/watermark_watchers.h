@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <map>
+#include <vector>
 
 #include "protocol/base/ids.h"
 #include "protocol/base/mutex.h"
@@ -31,16 +32,19 @@ class WatermarkWatchers {
 
  private:
   struct Watcher {
+    std::uint64_t id = 0;
     Offset beyond;
-    Wake wake;
+    Wake wake;  // null: it was called or removed
   };
+  void Compact() REQUIRES(mutex_);
   void CallAll() REQUIRES(mutex_);
 
   Mutex mutex_;
   Offset high_watermark_ GUARDED_BY(mutex_);
   bool closed_ GUARDED_BY(mutex_) = false;
   std::uint64_t last_id_ GUARDED_BY(mutex_) = 0;
-  std::map<std::uint64_t, Watcher> watchers_ GUARDED_BY(mutex_);
+  std::vector<Watcher> watchers_ GUARDED_BY(mutex_);  // by id
+  std::size_t removed_ GUARDED_BY(mutex_) = 0;        // of them
 };
 
 }  // namespace gneiss::engine

@@ -3,6 +3,10 @@
 
 #include <gtest/gtest.h>
 
+#include <map>
+#include <random>
+#include <set>
+
 namespace gneiss::engine {
 namespace {
 
@@ -34,6 +38,34 @@ TEST(WatermarkWatchersTest, WhatWasCutOffIsWaitedForAgain) {
   EXPECT_EQ(woken, 0);
   watchers.Raise(Offset(5));
   EXPECT_EQ(woken, 1);
+}
+
+TEST(WatermarkWatchersTest, ExactlyThoseWakeThatAreDueAndWereNotRemoved) {
+  WatermarkWatchers watchers;
+  std::mt19937 random(1);
+  std::map<std::uint64_t, Offset> waiting;
+  std::multiset<std::uint64_t> woken;
+  std::uint64_t last_id = 0;
+  for (Offset watermark(1); watermark < Offset(300); watermark = watermark + 1) {
+    for (auto adds = random() % 20; adds > 0; --adds) {
+      const Offset beyond = watermark + static_cast<std::int64_t>(random() % 5);
+      ++last_id;
+      ASSERT_EQ(watchers.Add(beyond, [&woken, last_id] { woken.insert(last_id); }), last_id);
+      waiting.emplace(last_id, beyond);
+    }
+    for (auto removals = random() % 20; removals > 0; --removals) {
+      const std::uint64_t id = last_id - (random() % 20);  // perhaps gone already
+      watchers.Remove(id);
+      waiting.erase(id);
+    }
+    watchers.Raise(watermark);
+    std::multiset<std::uint64_t> due;
+    for (const auto& [id, beyond] : waiting) {
+      if (beyond < watermark) due.insert(id);
+    }
+    ASSERT_EQ(std::exchange(woken, {}), due);
+    for (const std::uint64_t id : due) waiting.erase(id);
+  }
 }
 
 TEST(WatermarkWatchersTest, OneThatWasRemovedStaysAsleep) {
