@@ -20,11 +20,10 @@ from harness.broker_process import BrokerProcess
 from harness.seeds import chosen_seed
 from harness.stored import check_partition, read_partitions
 from harness.waiting import wait_until
-from harness.writers import RECONNECT, Committer, Writer
+from harness.writers import PAUSE_SECONDS, RECONNECT, Committer, Writer
 
 TOPIC = "crash"
 GROUP = "crash-group"
-PARTITIONS = 4
 KILLS = int(os.environ.get("COMPAT_KILLS", "25"))
 PROGRESS_SECONDS = 60
 
@@ -32,21 +31,26 @@ PROGRESS_SECONDS = 60
 class CrashRun:
     """One run: a broker, its writers, and what the run has found wrong so far. Threads: one."""
 
-    def __init__(self, broker, chance):
+    partitions = 4
+    pause = PAUSE_SECONDS
+
+    def __init__(self, broker, folder, chance):
         self._broker = broker
+        self._folder = folder
         self._chance = chance
         self._topics = []
         self.wrong = []
 
     def run(self):
         self._broker.start()
-        self._create_topic(TOPIC, PARTITIONS)
+        self._create_topic(TOPIC, self.partitions)
+        target = (self._broker.bootstrap, TOPIC, self.partitions)
         writers = [
-            Writer("exact", self._broker.bootstrap, TOPIC, PARTITIONS, True, "none"),
-            Writer("packed", self._broker.bootstrap, TOPIC, PARTITIONS, True, "lz4"),
-            Writer("plain", self._broker.bootstrap, TOPIC, PARTITIONS, False, "none"),
+            Writer("exact", *target, True, "none", self.pause),
+            Writer("packed", *target, True, "lz4", self.pause),
+            Writer("plain", *target, False, "none", self.pause),
         ]
-        committer = Committer(GROUP, self._broker.bootstrap, TOPIC, PARTITIONS)
+        committer = Committer(GROUP, self._broker.bootstrap, TOPIC, self.partitions)
         everyone = [*writers, committer]
         for part in everyone:
             part.start()
@@ -68,11 +72,14 @@ class CrashRun:
         self._wait_for_progress(writers)
         if life % 5 == 0:
             self._create_topic(f"{TOPIC}-{life}", 1)
-        time.sleep(self._chance.uniform(0, 0.8))  # the moment of the crash, not a synchronisation
+        self._wait_for_moment(life)
         self._broker.kill()
         committed = committer.acknowledged()
         self._broker.start()
         self.wrong += committer.lost(committed)
+
+    def _wait_for_moment(self, _life):
+        time.sleep(self._chance.uniform(0, 0.8))  # the moment of the crash, not a synchronisation
 
     def _wait_for_progress(self, writers):
         """Until every writer has had further records acknowledged since now."""
@@ -110,20 +117,20 @@ class CrashRun:
         admin = AdminClient({"bootstrap.servers": self._broker.bootstrap})
         known = admin.list_topics(timeout=30).topics
         self.wrong += [f"topic {name} is lost" for name in self._topics if name not in known]
-        found = read_partitions(self._broker.bootstrap, TOPIC, PARTITIONS)
-        for partition in range(PARTITIONS):
+        found = read_partitions(self._broker.bootstrap, TOPIC, self.partitions)
+        for partition in range(self.partitions):
             self.wrong += check_partition(partition, found[partition], writers)
         print(f"{sum(map(len, found.values()))} records read back")
 
 
-def main():
+def main(kind=CrashRun):
     seed = chosen_seed()
     print(f"crash: {KILLS} kills, COMPAT_SEED={seed}", flush=True)
     folder = pathlib.Path(tempfile.mkdtemp(prefix="crash-", dir=os.environ["COMPAT_WORK_DIR"]))
     broker = BrokerProcess(
         shlex.split(os.environ["COMPAT_BROKER"]), folder / "data", folder / "broker.log"
     )
-    run = CrashRun(broker, random.Random(seed))
+    run = kind(broker, folder, random.Random(seed))
     try:
         run.run()
     except (AssertionError, RuntimeError, KafkaException) as error:

@@ -9,5 +9,6 @@ export PYTHONPATH="$here/.." PYTHONDONTWRITEBYTECODE=1
 python=$(python3 -c 'import sys; from harness import packages; print(packages.python_with(*sys.argv[1:]))' \
   "$COMPAT_WORK_DIR" "$here/../python/requirements.txt")
 cd "$here"
+[ "${1:-}" != steady ] || exec "$python" steady_test.py
 "$python" -m harness.unit harness.stored_test cut_log_test power_cut_test
 exec "$python" crash_test.py "$@"
