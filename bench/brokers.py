@@ -45,6 +45,10 @@ def takes_gneiss_flags(command: Command) -> bool:
     return not any("{port}" in word for word in command)
 
 
+def is_kafka(command: Command) -> bool:
+    return any(word.startswith("--kafka_version=") for word in command)
+
+
 def command_line(command: Command, data_dir: str | os.PathLike[str], port: int) -> Command:
     """{dir} and {port} are filled in; a command without them takes Gneiss's own flags."""
     if takes_gneiss_flags(command):

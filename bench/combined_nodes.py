@@ -12,7 +12,7 @@ import threading
 from collections.abc import Callable, Sequence
 from typing import Any, Self
 
-from brokers import Command
+from brokers import Command, is_kafka
 from harness import nodes
 from harness.cluster import CLUSTER_ID
 from harness.nodes import Node, Place
@@ -48,7 +48,7 @@ class CombinedNodes(ThreeBrokers):
             for node in (1, 2, 3)
         ]
         voters = nodes.voters(places)
-        if command[0] == "env":
+        if is_kafka(command):
             self.nodes = [nodes.java_controller(at, voters, DEFAULTS, JAVA_BROKER) for at in places]
             nodes.format_controllers(places, CLUSTER_ID, static=True)
         else:

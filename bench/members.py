@@ -12,7 +12,7 @@ from collections.abc import Mapping
 from typing import Any
 
 import machine
-from brokers import KAFKA_JVM, ROOT, Command, flag_parser, load, proc_value
+from brokers import KAFKA_JVM, ROOT, Command, flag_parser, is_kafka, load, proc_value
 from harness import nodes
 from harness.cluster import CLUSTER_ID
 from harness.nodes import Node
@@ -149,7 +149,7 @@ class Members(ThreeBrokers):
     def __init__(
         self, command: Command, directory: str, settings: Mapping[str, object] = nodes.USUAL
     ) -> None:
-        kind = "java" if command[0] == "env" else "gneiss"
+        kind = "java" if is_kafka(command) else "gneiss"
         self.name = f"three brokers ({kind})"
         controller, *places = (new_place(directory, node) for node in (CONTROLLER, 1, 2, 3))
         self.controller = nodes.java_controller(controller, controller.address)

@@ -130,7 +130,7 @@ def run_retention(flags: argparse.Namespace, command: Command, directory: str) -
         f"log.retention.bytes={kept}",
         "log.retention.check.interval.ms=30000",
     ]
-    if command[0] == "env":  # Kafka would keep a segment of 1 GB for each partition
+    if brokers.is_kafka(command):  # Kafka would keep a segment of 1 GB for each partition
         settings.append(f"log.segment.bytes={max(kept // 4, SEGMENT_BYTES_MIN)}")
     broker = Broker(brokers.with_settings(command, settings), f"{directory}/data")
     quarters = []
