@@ -31,6 +31,8 @@ constexpr int kRoomForFilesLeast = 16;
 constexpr std::int64_t kSegmentBytesLeast = std::int64_t{20} << 20;
 constexpr std::int64_t kSegmentBytesMost = std::int64_t{128} << 20;
 constexpr std::size_t kSegmentBatchesLeast = 2048;
+// Only where memory is short. A flush of thousands of memtables makes far smaller files still.
+constexpr std::size_t kSteadyBatchesLeast = 512;
 constexpr std::size_t kMemoryPerBatch = 40;
 constexpr std::string_view kOpen = ".open";
 constexpr std::string_view kSealed = ".sst";
@@ -248,14 +250,14 @@ SegmentDirectory::Limits SegmentDirectory::SteadyLimits() const {
   const auto seats = static_cast<std::size_t>(std::max(steady_seats_taken_->load(), 1));
   Limits limits = LimitsAmong(*seats_taken_);
   limits.batches =
-      std::clamp(steady_memory_ / kMemoryPerBatch / seats, kSegmentBatchesLeast, limits.batches);
+      std::clamp(steady_memory_ / kMemoryPerBatch / seats, kSteadyBatchesLeast, limits.batches);
   return limits;
 }
 
 bool SegmentDirectory::admits_steady() const {
   const int taken = *steady_seats_taken_;
   return !full() && taken < seats_ / 3 &&
-         std::cmp_less(taken, steady_memory_ / kMemoryPerBatch / kSegmentBatchesLeast);
+         std::cmp_less(taken, steady_memory_ / kMemoryPerBatch / kSteadyBatchesLeast);
 }
 
 void SegmentDirectory::AddUnindexed(std::int64_t bytes) {

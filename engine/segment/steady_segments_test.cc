@@ -90,6 +90,16 @@ TEST_F(SteadySegmentsTest, NotWithoutMemoryOrASeat) {
   }
 }
 
+TEST_F(SteadySegmentsTest, WithLittleMemoryItsSegmentsAreShort) {
+  Trickle(1);
+  StoreBudget little;
+  little.steady_memory = std::size_t{600} * 40;
+  store().SetBudget(little);
+  Trickle(620);
+  ASSERT_EQ(Segments(), 2U);
+  EXPECT_EQ(Partition()->segments().segments()->front()->batches(), 600U);
+}
+
 TEST_F(SteadySegmentsTest, NotWhileRocksDbHasToHaveAllOfIt) {
   Trickle(1);
   const auto ingested = store().TakeSegmentsOver(Partition());
