@@ -50,7 +50,8 @@ void ScanDatabase(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family, const Sc
 
 }  // namespace
 
-Status VerifyOnDevice(const PartitionLog& log, Offset from, Offset to, const ScanPace& pace) {
+Status VerifyOnDevice(const PartitionLog& log, Offset from, Offset to, const ScanPace& pace,
+                      std::chrono::milliseconds idle_min) {
   const auto& rocks = dynamic_cast<const RocksPartitionLog&>(log);
   const RocksPartitionLog::TierView before = rocks.GetTierView();
   if (before.family == nullptr) return {};
@@ -70,7 +71,7 @@ Status VerifyOnDevice(const PartitionLog& log, Offset from, Offset to, const Sca
     if (pace) GNEISS_RETURN_IF_ERROR(pace(bytes));
     return check_unchanged();
   };
-  const Status finished = DeviceCheck{*before.family, from, to, report, after_read}.Run();
+  const Status finished = DeviceCheck{*before.family, from, to, report, after_read, idle_min}.Run();
   return intact ? finished : intact;
 }
 

@@ -112,6 +112,7 @@ Status DeviceCheck::RunOn(const Segment& segment) const {
   const Offset end = std::min(to, segment.end());
   std::size_t bytes_max = DeviceFile::kReadBytes;
   for (Offset next = std::max(from, segment.begin()); next < end;) {
+    if (idle_min.count() > 0 && segment.IsActiveSince(Clock::System().Now() - idle_min)) return {};
     const std::string name = segment.file().Name();
     DeviceFile file(directory / name);
     if (name != segment.file().Name()) continue;  // it was sealed

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <memory>
 
@@ -20,6 +21,8 @@ struct DeviceCheck {
   // For each damaged block of a segment, and the first of an SST. An error ends the check.
   std::function<Status(Offset, const Error&)> on_damage;
   DeviceFile::Pace pace = [](std::size_t) { return Status(); };
+  // An open segment that had an append within this time is skipped.
+  std::chrono::milliseconds idle_min{};
 
   Status Run() const;
   Status RunOn(const Segment& segment) const;

@@ -243,6 +243,11 @@ void Segment::StartWriteback() {
   file->RangeSync(begin, end - begin, rocksdb::IOOptions(), nullptr).PermitUncheckedError();
 }
 
+bool Segment::IsActiveSince(TimePoint time) const {
+  const MutexLock lock(mutex_);
+  return !closed_ && fresh_since_ > time;
+}
+
 void Segment::NoteNameSynced() {
   MutexLock lock(mutex_);
   name_synced_ = true;

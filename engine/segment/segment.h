@@ -115,6 +115,8 @@ class Segment {
   void Close() { closed_ = true; }
   bool closed() const { return closed_; }
   TimePoint made_at() const { return made_at_; }
+  // Whether it is open and had an append after `time`, to within kFreshTime.
+  bool IsActiveSince(TimePoint time) const EXCLUDES(mutex_);
 
   // Its name. It waits while Seal changes that.
   SegmentFile file() const EXCLUDES(mutex_);

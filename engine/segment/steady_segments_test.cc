@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "engine/api/await_log.h"
+#include "engine/api/device_scan.h"
 #include "engine/store/segment_indexer.h"
 #include "engine/testing/comes_true.h"
 #include "engine/testing/manual_clock.h"
@@ -140,6 +141,24 @@ TEST_F(SteadySegmentsTest, ItIsIndexedOnceThatIsWorthIt) {
   Trickle(60);
   ASSERT_TRUE(SteadyIndexer::Index({Partition()}));
   EXPECT_EQ(Newest()->unindexed_bytes(), 0U);
+}
+
+TEST_F(SteadySegmentsTest, TheScanSkipsASegmentOnlyWhileItGetsAppends) {
+  Trickle(10);
+  const auto bytes_read = [&](milliseconds idle_min) {
+    std::size_t read = 0;
+    const auto count = [&](std::size_t bytes) -> Status {
+      read += bytes;
+      return {};
+    };
+    EXPECT_TRUE(VerifyOnDevice(*log_, Newest()->begin(), Newest()->end(), count, idle_min));
+    return read;
+  };
+  EXPECT_GT(bytes_read({}), 15'000U);
+  EXPECT_EQ(bytes_read(std::chrono::minutes(10)), 0U);
+  EXPECT_TRUE(testing::ComesTrue([&] { return bytes_read(milliseconds(1)) > 15'000U; }));
+  Newest()->Close();
+  EXPECT_GT(bytes_read(std::chrono::minutes(10)), 15'000U);
 }
 
 TEST_F(SteadySegmentsTest, AnOldSegmentIsIngestedAlthoughItIsNotFull) {

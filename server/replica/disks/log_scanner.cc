@@ -19,6 +19,7 @@ void LogScanner::Start(const BrokerConfig& config, engine::Engine& engine, Metad
   properties.Read(kScanIntervalKey, interval);
   properties.Read(kScanRateKey, bytes_per_second_);
   if (bytes_per_second_ == 0) return;
+  idle_min_ = std::min(idle_min_, interval);
   worker_.Start([this, &engine, &metadata, &partitions, interval] {
     do {
       ScanLogs(metadata, partitions);
@@ -47,9 +48,11 @@ void LogScanner::ScanLogs(MetadataSource& metadata, const PartitionTable& partit
     const PartitionPtr replica = partitions.FindReplica(tp.topic, tp.partition);
     if (replica == nullptr || worker_.is_stopping()) continue;
     const engine::LogOffsets offsets = replica->log->offsets();
+    // Known damage must not seem repaired because its segment was skipped.
+    const auto idle_min = damaged_.contains(tp) ? std::chrono::milliseconds() : idle_min_;
     const Status intact =
         engine::VerifyOnDevice(*replica->log, offsets.local_start, offsets.log_end,
-                               std::bind_front(&LogScanner::Pace, this));
+                               std::bind_front(&LogScanner::Pace, this), idle_min);
     if (intact) {
       damaged_.erase(tp);
     } else if (intact.error().code == Errc::kCorrupt) {

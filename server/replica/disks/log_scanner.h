@@ -34,6 +34,7 @@ class LogScanner {
   Status Pace(std::size_t bytes);
 
   std::int64_t bytes_per_second_ = 4 << 20;
+  std::chrono::milliseconds idle_min_{2000};
   std::set<TopicPartition> damaged_;  // of the worker
   std::atomic<std::uint64_t> scanned_bytes_ = 0, scans_ = 0, damaged_replicas_ = 0;
   Worker worker_{"disk-scan"};
