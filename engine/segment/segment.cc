@@ -229,13 +229,13 @@ void Segment::BeginSync() {
   file->RangeSync(begin, end - begin, rocksdb::IOOptions(), nullptr).PermitUncheckedError();
 }
 
-void Segment::StartWriteback() {
+void Segment::StartWriteback(std::uint64_t unit) {
   SegmentDirectory::WritableFile file;
   std::uint64_t begin = 0, end = 0;
   {
     const MutexLock lock(mutex_);
     begin = std::max(synced_, written_back_);
-    end = contents_.end - (contents_.end % kWritebackBytes);
+    end = contents_.end - (contents_.end % unit);
     if (writable_ == nullptr || end <= begin) return;
     file = writable_;
     written_back_ = end;

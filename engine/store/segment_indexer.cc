@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::size_t kIndexThreads = 4;
 constexpr std::size_t kIndexedPerTurnMax = 128;
+constexpr std::uint64_t kSteadyBytesMax = std::uint64_t{32} << 20;  // more would fill the queue
 constexpr double kUrgentShare = 1.03;  // writers take seconds to get this far beyond the limit
 
 struct UnindexedPartition {
@@ -74,16 +75,26 @@ SteadyIndexer::Families SteadyIndexer::TakeDue(const Families& all, TimePoint no
 }
 
 Status SteadyIndexer::Index(const Families& due) {
-  constexpr std::uint64_t kBytesMin = std::uint64_t{256} << 10, kBytesMax = std::uint64_t{32} << 20;
+  constexpr std::uint64_t kBytesMin = std::uint64_t{256} << 10;
   constexpr std::uint64_t kBytesPerBatchMin = 100;  // the index takes about 4
   Families steady = due;
   std::erase_if(steady, [](const auto& family) { return !family->segments().rate().is_steady(); });
   std::vector<UnindexedPartition> partitions = ListUnindexed(steady);
   std::erase_if(partitions, [](const UnindexedPartition& one) {
-    return one.bytes < kBytesMin || one.bytes > kBytesMax ||
+    return one.bytes < kBytesMin || one.bytes > kSteadyBytesMax ||
            one.bytes < kBytesPerBatchMin * one.segments->back()->batches();
   });
   return IndexPartitions(partitions, 1, [] { return true; });
+}
+
+void SteadyIndexer::StartWriteback(const Families& due) {
+  for (const auto& family : due) {
+    const auto segments = family->segments().segments();
+    if (segments == nullptr || !family->segments().rate().is_steady()) continue;
+    for (const auto& segment : *segments) {
+      if (segment->unindexed_bytes() <= kSteadyBytesMax) segment->StartWriteback(kWritebackBytes);
+    }
+  }
 }
 
 void WriteBehind(const std::vector<std::shared_ptr<Family>>& families) {

@@ -31,6 +31,11 @@ class SteadyIndexer {
   // Leaves out those that are not steady, whose index is large beside what it would newly cover, or
   // whose fsync would hold up writers.
   static Status Index(const Families& due);
+  // Starts the writeback of those that are steady. Otherwise a sync of the file system queues them
+  // all at once, and an append waits for a page that the kernel has locked meanwhile.
+  static constexpr std::chrono::seconds kWritebackPeriod{4};
+  static constexpr std::uint64_t kWritebackBytes = std::uint64_t{32} << 10;
+  static void StartWriteback(const Families& due);
 
  private:
   const std::chrono::nanoseconds period_;
