@@ -25,13 +25,20 @@ class BurstLimit {
     return bytes_ <= kWindowBytesMax;
   }
 
-  // Times one write. After a slow one the thread writes no more for a while. Time in which it only
+  // Times writes. After a slow one the thread writes no more for a while. Time in which it only
   // lacked a CPU says nothing about the disk, and another thread would have needed one too.
+  // Counting sleeps costs a system call, so that is done only for a minute after a long write.
   class Timer {
    public:
-    explicit Timer(TimePoint now) : began_(now) {}
-    bool IsSlow(TimePoint now) const {
-      return now - began_ >= kSlowAnyway || (now - began_ >= kSlow && Sleeps() != sleeps_);
+    void Start(TimePoint now) {
+      began_ = now;
+      if (began_ < counts_until_) sleeps_ = Sleeps();
+    }
+    bool IsSlow(TimePoint now) {
+      if (now - began_ < kSlow) return false;
+      const bool has_slept = began_ < counts_until_ && Sleeps() != sleeps_;
+      counts_until_ = now + std::chrono::minutes(1);
+      return has_slept || now - began_ >= kSlowAnyway;
     }
 
    private:
@@ -40,8 +47,8 @@ class BurstLimit {
       ::getrusage(RUSAGE_THREAD, &usage);
       return usage.ru_nvcsw;
     }
-    const TimePoint began_;
-    const long sleeps_ = Sleeps();
+    TimePoint began_{}, counts_until_{};
+    long sleeps_ = 0;
   };
   void Pause(TimePoint now) { not_before_ = now + kPause; }
 

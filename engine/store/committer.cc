@@ -146,11 +146,11 @@ bool Committer::ClaimWakeUp() {
 
 void Committer::WakeUp() {
   for (int turn = 0; TakeGroupHere(turn); ++turn) {
-    const BurstLimit::Timer timer(options_.clock->Now());
+    burst_timer_.Start(options_.clock->Now());
     WriteGroup(burst_group_);
     burst_group_.clear();
     const TimePoint ended = options_.clock->Now();
-    if (!timer.IsSlow(ended)) continue;
+    if (!burst_timer_.IsSlow(ended)) continue;
     MutexLock lock(mutex_);
     burst_limit_.Pause(ended);
   }

@@ -170,6 +170,7 @@ class Committer final : private CommitBurst::Sleeper {
   const CommitterOptions options_;
   FullDiskRecovery recovery_;         // of who writes
   std::vector<Commit> burst_group_;   // of who writes
+  BurstLimit::Timer burst_timer_;     // of who writes
   GroupBatch batch_;                  // of who writes
   SegmentWrites segments_;            // of who writes
   MemoryWait memory_wait_;            // of who writes
