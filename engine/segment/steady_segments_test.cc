@@ -136,23 +136,23 @@ TEST_F(SteadySegmentsTest, ItReservesLittleDiskSpace) {
 
 TEST_F(SteadySegmentsTest, ItIsIndexedOnceThatIsWorthIt) {
   Trickle(10);
-  ASSERT_TRUE(SteadyIndexer::Index({Partition()}));
+  ASSERT_TRUE(IndexSteady({Partition()}));
   EXPECT_GT(Newest()->unindexed_bytes(), 0U);
   Trickle(60);
-  ASSERT_TRUE(SteadyIndexer::Index({Partition()}));
+  ASSERT_TRUE(IndexSteady({Partition()}));
   EXPECT_EQ(Newest()->unindexed_bytes(), 0U);
 }
 
 TEST_F(SteadySegmentsTest, WritebackLeavesOutTheLastPage) {
   Trickle(10);
-  SteadyIndexer::StartWriteback({Partition()});
+  WriteBehindSteady({Partition()});
   EXPECT_EQ(disk().segment_writeback_bytes(), 0U);
   Trickle(7);
-  SteadyIndexer::StartWriteback({Partition()});
-  SteadyIndexer::StartWriteback({Partition()});
+  WriteBehindSteady({Partition()});
+  WriteBehindSteady({Partition()});
   // The store's own indexer may have taken the range, and be about to write it.
   EXPECT_TRUE(testing::ComesTrue([&] { return disk().segment_writeback_bytes() > 0; }));
-  EXPECT_EQ(disk().segment_writeback_bytes(), SteadyIndexer::kWritebackBytes);
+  EXPECT_EQ(disk().segment_writeback_bytes(), kSteadyWritebackBytes);
 }
 
 TEST_F(SteadySegmentsTest, TheStoreStartsWritebackByItself) {
@@ -193,14 +193,14 @@ TEST_F(SteadySegmentsTest, AnOldSegmentIsIngestedAlthoughItIsNotFull) {
   EXPECT_EQ(ReadAll(), written_);
 }
 
-TEST(SteadyIndexerTest, VisitsAreSpreadOverThePeriod) {
-  const SteadyIndexer::Families all(300);
+TEST(PartitionRotationTest, VisitsAreSpreadOverThePeriod) {
+  const PartitionRotation::Families all(300);
   TimePoint now;
-  SteadyIndexer indexer(std::chrono::seconds(60), now);
+  PartitionRotation rotation(std::chrono::seconds(60), now);
   now += milliseconds(1);
   for (int second = 0; second < 60; ++second)
-    ASSERT_EQ(indexer.TakeDue(all, now += std::chrono::seconds(1)).size(), 5U);
-  EXPECT_EQ(indexer.TakeDue(all, now + std::chrono::hours(1)).size(), 32U);
+    ASSERT_EQ(rotation.TakeDue(all, now += std::chrono::seconds(1)).size(), 5U);
+  EXPECT_EQ(rotation.TakeDue(all, now + std::chrono::hours(1)).size(), 32U);
 }
 
 }  // namespace

@@ -34,6 +34,13 @@ std::vector<UnindexedPartition> ListUnindexed(
   return partitions;
 }
 
+std::vector<UnindexedPartition> ListUnindexedSteady(std::vector<std::shared_ptr<Family>> families) {
+  std::erase_if(families, [](const auto& one) { return !one->segments().rate().is_steady(); });
+  std::vector<UnindexedPartition> partitions = ListUnindexed(families);
+  std::erase_if(partitions, [](const auto& one) { return one.bytes > kSteadyBytesMax; });
+  return partitions;
+}
+
 // Oldest segment first: a start replays everything after the first batch without an index.
 Status IndexPartitions(std::span<const UnindexedPartition> partitions, std::size_t threads,
                        const std::function<bool()>& is_needed) {
@@ -64,7 +71,7 @@ Status IndexOpenSegments(const SegmentDirectory& directory,
                          [&directory] { return directory.needs_indexing(); });
 }
 
-SteadyIndexer::Families SteadyIndexer::TakeDue(const Families& all, TimePoint now) {
+PartitionRotation::Families PartitionRotation::TakeDue(const Families& all, TimePoint now) {
   constexpr std::int64_t kAtOnceMax = 32;  // a shutdown waits for them
   if (all.empty()) return {};
   const auto each = period_ / std::ssize(all) + std::chrono::nanoseconds(1);
@@ -74,26 +81,19 @@ SteadyIndexer::Families SteadyIndexer::TakeDue(const Families& all, TimePoint no
   return due;
 }
 
-Status SteadyIndexer::Index(const Families& due) {
+Status IndexSteady(const std::vector<std::shared_ptr<Family>>& families) {
   constexpr std::uint64_t kBytesMin = std::uint64_t{256} << 10;
   constexpr std::uint64_t kBytesPerBatchMin = 100;  // the index takes about 4
-  Families steady = due;
-  std::erase_if(steady, [](const auto& family) { return !family->segments().rate().is_steady(); });
-  std::vector<UnindexedPartition> partitions = ListUnindexed(steady);
+  std::vector<UnindexedPartition> partitions = ListUnindexedSteady(families);
   std::erase_if(partitions, [](const UnindexedPartition& one) {
-    return one.bytes < kBytesMin || one.bytes > kSteadyBytesMax ||
-           one.bytes < kBytesPerBatchMin * one.segments->back()->batches();
+    return one.bytes < kBytesMin || one.bytes < kBytesPerBatchMin * one.segments->back()->batches();
   });
   return IndexPartitions(partitions, 1, [] { return true; });
 }
 
-void SteadyIndexer::StartWriteback(const Families& due) {
-  for (const auto& family : due) {
-    const auto segments = family->segments().segments();
-    if (segments == nullptr || !family->segments().rate().is_steady()) continue;
-    for (const auto& segment : *segments) {
-      if (segment->unindexed_bytes() <= kSteadyBytesMax) segment->StartWriteback(kWritebackBytes);
-    }
+void WriteBehindSteady(const std::vector<std::shared_ptr<Family>>& families) {
+  for (const UnindexedPartition& partition : ListUnindexedSteady(families)) {
+    for (const auto& segment : *partition.segments) segment->StartWriteback(kSteadyWritebackBytes);
   }
 }
 

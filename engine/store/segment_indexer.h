@@ -18,30 +18,32 @@ namespace gneiss::engine {
 Status IndexOpenSegments(const SegmentDirectory& directory,
                          const std::vector<std::shared_ptr<Family>>& families);
 
-// SteadyIndexer visits each partition once per period, evenly spread. Without it a start after a
-// light but steady load would read as much as after a heavy one. Threads: one.
-class SteadyIndexer {
+// PartitionRotation yields each partition once per period, evenly spread. Threads: one.
+class PartitionRotation {
  public:
   using Families = std::vector<std::shared_ptr<Family>>;
 
-  SteadyIndexer(std::chrono::nanoseconds period, TimePoint now)
+  PartitionRotation(std::chrono::nanoseconds period, TimePoint now)
       : period_(period), visited_at_(now) {}
 
   Families TakeDue(const Families& all, TimePoint now);
-  // Leaves out those that are not steady, whose index is large beside what it would newly cover, or
-  // whose fsync would hold up writers.
-  static Status Index(const Families& due);
-  // Starts the writeback of those that are steady. Otherwise a sync of the file system queues them
-  // all at once, and an append waits for a page that the kernel has locked meanwhile.
-  static constexpr std::chrono::seconds kWritebackPeriod{4};
-  static constexpr std::uint64_t kWritebackBytes = std::uint64_t{32} << 10;
-  static void StartWriteback(const Families& due);
 
  private:
   const std::chrono::nanoseconds period_;
   TimePoint visited_at_;
   std::size_t next_ = 0;
 };
+
+// Without this a start after a light but steady load would read as much as after a heavy one.
+// Leaves out partitions that are not steady, whose index is large beside what it would newly cover,
+// or whose fsync would hold up writers.
+Status IndexSteady(const std::vector<std::shared_ptr<Family>>& families);
+
+// Starts the writeback of steady partitions. Otherwise a sync of the file system queues them all at
+// once, and an append waits for a page that the kernel has locked meanwhile.
+inline constexpr std::chrono::seconds kSteadyWritebackPeriod{4};
+inline constexpr std::uint64_t kSteadyWritebackBytes = std::uint64_t{32} << 10;
+void WriteBehindSteady(const std::vector<std::shared_ptr<Family>>& families);
 
 // Starts the writeback of all segments. With few dirty pages, an fsync or the kernel's own
 // writeback holds up appends only briefly.

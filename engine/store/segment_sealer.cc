@@ -136,9 +136,9 @@ void SegmentSealer::Stop() {
 
 void SegmentSealer::RunIndexer() {
   constexpr std::chrono::milliseconds kBusyPause{20};
-  SteadyIndexer steady(SteadyRate::kChecksPerWindow * options_.look_interval,
-                       Clock::System().Now());
-  SteadyIndexer writeback(SteadyIndexer::kWritebackPeriod, Clock::System().Now());
+  PartitionRotation steady(SteadyRate::kChecksPerWindow * options_.look_interval,
+                           Clock::System().Now());
+  PartitionRotation writeback(kSteadyWritebackPeriod, Clock::System().Now());
   for (bool is_needed = false; indexer_.Sleep(is_needed ? kBusyPause : kPause);) {
     const bool is_writable = committer_.health().has_value();
     directory_->SetUnindexedShared(is_writable);
@@ -155,8 +155,8 @@ void SegmentSealer::RunIndexer() {
       if (is_needed) wake_.NotifyAll();
     }
     if (!is_needed) {
-      SteadyIndexer::StartWriteback(to_write_back);
-      if (disk_ == nullptr || !disk_->low()) Report(Tell(SteadyIndexer::Index(families)));
+      WriteBehindSteady(to_write_back);
+      if (disk_ == nullptr || !disk_->low()) Report(Tell(IndexSteady(families)));
       continue;
     }
     Report(Tell(IndexOpenSegments(*directory_, families)));
