@@ -43,7 +43,7 @@ gneiss_library(gneiss_engine_cold COLD
   SOURCES
     base/sync_directory.cc cleaner/cleanable_range.cc cleaner/cleaner_pool.cc cleaner/log_cleaner.cc
     cleaner/throttle.cc clone/partition_cloner.cc database/database.cc database/file_cut.cc
-    database/full_disk.cc database/left_files.cc database/log_check.cc
+    database/flush_gate.cc database/full_disk.cc database/left_files.cc database/log_check.cc
     database/merge_failures.cc files/current_file.cc
     files/failed_sync.cc files/keep_damaged.cc files/manifest_scan.cc files/small_files.cc
     files/store_directories.cc files/synced_sizes.cc format/damage_format.cc
@@ -140,6 +140,7 @@ gneiss_test(engine_full_disk_test
   SOURCES
     database/full_disk_test.cc segment/full_disk_segment_test.cc snapshot/snapshot_races_test.cc
     stores/descriptors_test.cc stores/full_at_start_test.cc database/database_files_test.cc
+    database/flush_gate_test.cc
   DEPS gneiss_engine_testing)
 
 gneiss_test(engine_cut_test SLOW

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "engine/base/rocks_status.h"
+#include "engine/database/flush_gate.h"
 #include "engine/database/left_files.h"
 #include "engine/database/log_check.h"
 #include "engine/database/merge_failures.h"
@@ -88,11 +89,12 @@ Result<std::shared_ptr<Database>> Database::Open(
     const std::shared_ptr<rocksdb::FileSystem>& base) {
   std::shared_ptr<Database> database(new Database);
   database->file_system_ = std::make_shared<RocksFileSystem>(base);
-  database->env_ = rocksdb::NewCompositeEnv(database->file_system_);
+  database->env_ = std::make_shared<FlushGate>(rocksdb::NewCompositeEnv(database->file_system_));
   options.env = database->env_.get();
   options.info_log = std::make_shared<RocksLogger>(path.filename().string());
   options.listeners.push_back(std::make_shared<MergeFailures>());
   options.listeners.push_back(std::make_shared<RecoveryListener>(database->file_system_));
+  options.listeners.push_back(database->env_->NewListener());
 
   // The data directory may be a volume that is open to all.
   const std::error_code error = CreatePrivateDirectory(path, 0750);
@@ -136,6 +138,7 @@ rocksdb::Status Database::OpenPastDamage(
     options.verify_sst_unique_id_in_manifest = false;
   } while (!opened.ok() && file_system_->ReplaceUnreadableTables(opened));
   db_.reset(db);
+  if (db != nullptr) env_->Attach(*db);
   file_system_->EndOpening();
   // It got no stand-in, because the MANIFEST does not name some other SST.
   if (TellsOfTable(opened) && opened.ToString().contains("No such file or directory"))
@@ -156,6 +159,7 @@ Database::~Database() {
   for (rocksdb::ColumnFamilyHandle* handle : opened_) {
     db_->DestroyColumnFamilyHandle(handle).PermitUncheckedError();
   }
+  env_->OpenForClose();
   file_system_->EndRecovery();
   if (const rocksdb::Status status = db_->Close(); !status.ok()) {
     LOG(ERROR) << "close of a database failed error=" << status.ToString();

@@ -20,6 +20,8 @@
 
 namespace gneiss::engine {
 
+class FlushGate;
+
 class Family;
 
 // Database is one open RocksDB with everything that has to outlive it, closed when its last user
@@ -54,7 +56,7 @@ class Database {
                                  const std::vector<rocksdb::ColumnFamilyDescriptor>& families);
 
   std::shared_ptr<RocksFileSystem> file_system_;
-  std::unique_ptr<rocksdb::Env> env_;
+  std::shared_ptr<FlushGate> env_;
   std::unique_ptr<rocksdb::DB> db_;
   std::vector<rocksdb::ColumnFamilyHandle*> opened_;  // not taken yet
 };

@@ -8,6 +8,7 @@
 
 #include "engine/base/rocksdb_releases.h"
 #include "engine/database/flush.h"
+#include "engine/database/flush_gate.h"
 #include "engine/rocks/rocks_options.h"
 
 namespace gneiss::engine {
@@ -65,7 +66,7 @@ rocksdb::Status FullDiskRecovery::TryResume() {
 // writes, and asserts it here for all. When it has resumed it deletes files again.
 rocksdb::Status FullDiskRecovery::ResumeWithoutDeletions() {
   db_.DisableFileDeletions().PermitUncheckedError();
-  rocksdb::Status resumed = db_.Resume();
+  rocksdb::Status resumed = FlushGate::Of(db_).Resume();
   EnableFileDeletions(db_).PermitUncheckedError();
   return resumed;
 }
@@ -96,10 +97,10 @@ rocksdb::Status FullDiskRecovery::PlayFailure() {
 }
 
 rocksdb::Status FullDiskRecovery::AwaitRecovery() {
-  rocksdb::Status recovered = db_.Resume();
+  rocksdb::Status recovered = FlushGate::Of(db_).Resume();
   for (int pauses = 0; recovered.IsBusy() && pauses < kPausesMax; ++pauses) {
     std::this_thread::sleep_for(kRecoveryPause);
-    recovered = db_.Resume();
+    recovered = FlushGate::Of(db_).Resume();
   }
   if (recovered.IsBusy()) return recovered;  // it goes on trying
   recovers_by_itself_ = false;

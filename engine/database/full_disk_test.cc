@@ -61,10 +61,6 @@ class FullDiskTest : public testing::LogFixture {
     const auto result = AppendWhenThereIsRoom(*log_, {value});
     ASSERT_TRUE(result.has_value()) << result.error().detail;
     EXPECT_EQ(result->base_offset, end);
-    // The recovery's compactions must not meet the next fault: RocksDB loses a flush job that
-    // starts just after another job has failed (docs/rocksdb-bugs.md).
-    ASSERT_TRUE(store().db().PauseBackgroundWork().ok());
-    ASSERT_TRUE(store().db().ContinueBackgroundWork().ok());
   }
 
   // So many that each store has several.
