@@ -41,6 +41,22 @@ class DeviceDamageTest(VolumeCase):
         self.assertIn("is damaged on the device", self.nodes[0].log_tail())
         self._assert_all_is_served()
 
+    def test_known_damage_stays_counted_while_its_segment_gets_appends(self) -> None:
+        self.deploy(1, FAST_SCAN | {"gneiss.log.scan.interval.ms": "1000"})
+        self._write("open")
+        node, large = self.nodes[0], records.batch([LARGE])
+        produce(self.call, "orders", large)  # so that no later append rewrites the damaged page
+        self.volumes[0].damage(VICTIM)
+        wait_until(lambda: self.metric(node, "gneiss_damaged_replicas"), "the damage", SECONDS)
+        scans = self.metric(node, "gneiss_log_scans_total")
+
+        def append_and_check() -> bool:
+            produce(self.call, "orders", records.batch([LARGE[:50_000]]))
+            self.assertEqual(self.metric(node, "gneiss_damaged_replicas"), 1)
+            return self.metric(node, "gneiss_log_scans_total") > scans + 1
+
+        wait_until(append_and_check, "a scan", SECONDS)
+
     def test_the_scan_replaces_the_wals_and_the_ssts_of_state_and_metadata(self) -> None:
         self.deploy(1, FAST_SCAN)
         self._write("log")
