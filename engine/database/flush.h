@@ -10,7 +10,7 @@ namespace gneiss::engine {
 
 // Flushes column families of a database that is being written; `handles` are of that of `any`.
 // NoSpace after a failed write, until the database has resumed: RocksDB would fail to switch the
-// WAL or lose a flush job, and never resume (docs/rocksdb-bugs.md).
+// WAL, and never resume (docs/rocksdb-bugs.md).
 rocksdb::Status FlushFamilies(const Family& any, const rocksdb::FlushOptions& options,
                               const std::vector<rocksdb::ColumnFamilyHandle*>& handles);
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/database/flush_gate.h"
 
+#include <rocksdb/system_clock.h>
+
 #include <algorithm>
 #include <chrono>
 #include <future>
@@ -13,6 +15,10 @@ constexpr std::chrono::milliseconds kWakeInterval{200};
 // A job may have taken its request and wait for the WAL, which the failing writer still holds.
 constexpr std::chrono::seconds kStartWaitMax{1};
 
+// Resume returns at the first wake-up if it knows of the error, which may have come just before it.
+constexpr int kWakesInResumeMax = 5;
+
+thread_local bool is_in_job = false;
 thread_local bool is_starting_job = false;
 thread_local bool is_in_resume = false;
 
@@ -48,12 +54,30 @@ class FlushGate::Listener final : public rocksdb::EventListener {
   FlushGate& gate_;
 };
 
+// A job that fails sleeps for a second. Resume would wait that long for each queued request.
+class FlushGate::JobClock final : public rocksdb::SystemClockWrapper {
+ public:
+  explicit JobClock(FlushGate& gate)
+      : SystemClockWrapper(gate.target()->GetSystemClock()), gate_(gate) {}
+
+  const char* Name() const override { return "FlushGateClock"; }
+  void SleepForMicroseconds(int micros) override {
+    if (is_in_job) {
+      const MutexLock lock(gate_.mutex_);
+      if (gate_.is_draining_) return;
+    }
+    target_->SleepForMicroseconds(micros);
+  }
+
+ private:
+  FlushGate& gate_;
+};
+
 FlushGate::FlushGate(std::unique_ptr<rocksdb::Env> base)
     : EnvWrapper(std::move(base)),
       holder_("held-flush", {.threads_max = 8, .idle_max = std::chrono::seconds(10)}) {
-  // Not the adapters to Env's older interface, which a wrapper gets by default.
-  file_system_ = target()->GetFileSystem();
-  system_clock_ = target()->GetSystemClock();
+  file_system_ = target()->GetFileSystem();  // by default it is an adapter to Env's older interface
+  system_clock_ = std::make_shared<JobClock>(*this);
 }
 
 FlushGate::~FlushGate() {
@@ -67,7 +91,7 @@ std::shared_ptr<rocksdb::EventListener> FlushGate::NewListener() {
 
 void FlushGate::Schedule(void (*function)(void*), void* arg, Priority priority, void* tag,
                          void (*unschedule)(void*)) {
-  if (priority != HIGH) {
+  if (priority != HIGH || tag == nullptr) {  // without a tag it deletes obsolete files
     EnvWrapper::Schedule(function, arg, priority, tag, unschedule);
     return;
   }
@@ -75,7 +99,10 @@ void FlushGate::Schedule(void (*function)(void*), void* arg, Priority priority, 
     const MutexLock lock(mutex_);
     ++jobs_;
     ++jobs_waiting_;
-    if (is_in_resume) is_draining_ = false;  // it flushes now, and returns at the first error
+    if (is_in_resume) {  // it flushes now, and returns at the first error
+      is_draining_ = false;
+      wakes_in_resume_ = 0;
+    }
   }
   const auto run = [](void* scheduled) {
     const std::unique_ptr<Job> job(static_cast<Job*>(scheduled));
@@ -119,6 +146,7 @@ void FlushGate::Hold(const Job& job) {
       const MutexLock lock(mutex_);
       if (!IsOpen()) changed_.WaitFor(mutex_, kWakeInterval);
       if (TryPass()) break;
+      if (wakes_in_resume_ && ++*wakes_in_resume_ >= kWakesInResumeMax) Drain();
     }
     if (rocksdb::DB* const db = db_) WakeWaiters(*db);
   }
@@ -126,8 +154,9 @@ void FlushGate::Hold(const Job& job) {
 }
 
 void FlushGate::Run(const Job& job) {
-  is_starting_job = true;
+  is_in_job = is_starting_job = true;
   job.function(job.arg);
+  is_in_job = false;
   HasTakenRequest();  // or has found none
   const MutexLock lock(mutex_);
   --jobs_;
@@ -157,6 +186,7 @@ rocksdb::Status FlushGate::Resume() {
     const MutexLock lock(mutex_);
     errors = errors_;
     has_waiting_jobs = jobs_waiting_ > 0;
+    if (!has_waiting_jobs) Drain();  // a stopped database schedules no job
   }
   rocksdb::Status resumed;
   if (has_waiting_jobs) {
@@ -167,11 +197,11 @@ rocksdb::Status FlushGate::Resume() {
     resumed = ResumeOrDrain();
     if (rocksdb::Status others = other.get(); resumed.IsBusy()) resumed = std::move(others);
   } else {
-    Drain();  // a stopped database schedules no job
     resumed = ResumeOrDrain();
   }
   const MutexLock lock(mutex_);
   is_draining_ = false;
+  wakes_in_resume_.reset();
   if (resumed.ok()) errors_cleared_ = std::max(errors_cleared_, errors);
   if (!resumed.ok() && !resumed.IsBusy()) ++errors_;
   changed_.NotifyAll();
@@ -182,12 +212,12 @@ rocksdb::Status FlushGate::ResumeOrDrain() {
   is_in_resume = true;
   rocksdb::Status resumed = db_.load()->Resume();
   is_in_resume = false;
+  const MutexLock lock(mutex_);
   if (resumed.IsBusy()) Drain();
   return resumed;
 }
 
 void FlushGate::Drain() {
-  const MutexLock lock(mutex_);
   errors_cleared_ = errors_;
   is_draining_ = true;
   changed_.NotifyAll();

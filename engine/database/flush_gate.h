@@ -8,6 +8,7 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <optional>
 
 #include "protocol/base/mutex.h"
 #include "protocol/base/worker.h"
@@ -39,6 +40,7 @@ class FlushGate final : public rocksdb::EnvWrapper {
 
  private:
   struct Job;
+  class JobClock;
   class Listener;
 
   bool IsOpen() const REQUIRES(mutex_);
@@ -48,7 +50,7 @@ class FlushGate final : public rocksdb::EnvWrapper {
   void Run(const Job& job) EXCLUDES(mutex_);
   void HasTakenRequest() EXCLUDES(mutex_);
   void BeforeStop() EXCLUDES(mutex_);
-  void Drain() EXCLUDES(mutex_);
+  void Drain() REQUIRES(mutex_);
   rocksdb::Status ResumeOrDrain() EXCLUDES(mutex_);
 
   std::atomic<rocksdb::DB*> db_ = nullptr;
@@ -57,6 +59,7 @@ class FlushGate final : public rocksdb::EnvWrapper {
   std::uint64_t errors_ GUARDED_BY(mutex_) = 0;
   std::uint64_t errors_cleared_ GUARDED_BY(mutex_) = 0;  // by a Resume that has begun
   bool is_draining_ GUARDED_BY(mutex_) = false;  // Resume waits for all jobs, even after an error
+  std::optional<int> wakes_in_resume_ GUARDED_BY(mutex_);  // since it has scheduled a job
   bool is_closing_ GUARDED_BY(mutex_) = false;
   int jobs_ GUARDED_BY(mutex_) = 0;
   int jobs_waiting_ GUARDED_BY(mutex_) = 0;   // for a thread of the pool, or at the gate

@@ -24,6 +24,12 @@ namespace {
 using On = testing::FaultFileSystem::On;
 using testing::ComesTrue;
 
+// Ends the process, since a thread that hangs cannot be joined.
+template <typename T>
+void ExpectReady(const std::future<T>& future) {
+  CHECK(future.wait_for(std::chrono::seconds(60)) == std::future_status::ready) << "it hangs";
+}
+
 // Occupies all threads of the flush pool, as the flushes of other stores may.
 class BusyPool {
  public:
@@ -41,11 +47,14 @@ class BusyPool {
   // Returns when the pool has started the jobs that were queued meanwhile.
   ~BusyPool() {
     state_->released.count_down();
-    EXPECT_TRUE(ComesTrue(
-        [] { return rocksdb::Env::Default()->GetThreadPoolQueueLen(rocksdb::Env::HIGH) == 0; }));
+    EXPECT_TRUE(ComesTrue([] { return Queued() == 0; }));
   }
   BusyPool(const BusyPool&) = delete;
   BusyPool& operator=(const BusyPool&) = delete;
+
+  static unsigned Queued() {
+    return rocksdb::Env::Default()->GetThreadPoolQueueLen(rocksdb::Env::HIGH);
+  }
 
  private:
   static int Threads() { return rocksdb::Env::Default()->GetBackgroundThreads(rocksdb::Env::HIGH); }
@@ -64,6 +73,7 @@ class FlushGateTest : public ::testing::Test {
         directory_.path(), StoreDbOptions({}), options,
         {{rocksdb::kDefaultColumnFamilyName, options}, {"a", options}, {"b", options}}, disk_);
     ASSERT_TRUE(database.has_value());
+    database_ = *database;
     families_ = Database::TakeFamilies(*database);
     recovery_ = std::make_unique<FullDiskRecovery>(db(), families_[0]->handle(),
                                                    (*database)->file_system());
@@ -110,11 +120,12 @@ class FlushGateTest : public ::testing::Test {
         EXPECT_TRUE(db().Get({}, family->handle(), "refused", &value).IsNotFound());
       }
     });
-    CHECK(recovered.wait_for(std::chrono::seconds(60)) == std::future_status::ready) << "it hangs";
+    ExpectReady(recovered);
   }
 
   testing::TempDir directory_;
   std::shared_ptr<testing::FaultFileSystem> disk_ = std::make_shared<testing::FaultFileSystem>();
+  std::weak_ptr<Database> database_;
   std::vector<std::shared_ptr<Family>> families_;
   std::unique_ptr<FullDiskRecovery> recovery_;
 };
@@ -141,13 +152,57 @@ TEST_F(FlushGateTest, NorIfTheFailureRacesWithTheirStart) {
   }
 }
 
+// Stands for a flush that fails just before Resume is in progress.
+TEST_F(FlushGateTest, NorIfResumeDoesNotKnowOfAnErrorThatTheGateSaw) {
+  const auto listener = FlushGate::Of(db()).NewListener();
+  rocksdb::Status error(rocksdb::Status::NoSpace(), rocksdb::Status::kHardError);
+  FailAWrite();
+  SetDisk(rocksdb::IOStatus::OK());
+  std::future<rocksdb::Status> resumed;
+  {
+    const BusyPool pool;
+    resumed = std::async(std::launch::async, [&] { return FlushGate::Of(db()).Resume(); });
+    EXPECT_TRUE(ComesTrue([] { return BusyPool::Queued() > 0; }));
+    listener->OnBackgroundError(rocksdb::BackgroundErrorReason::kFlush, &error);
+  }
+  ExpectReady(resumed);
+  EXPECT_TRUE(resumed.get().ok());
+}
+
+TEST_F(FlushGateTest, ResumeDoesNotSleepForEachRequestThatFails) {
+  for (int i = 0; i < 300; ++i) {
+    rocksdb::ColumnFamilyHandle* handle = nullptr;
+    ASSERT_TRUE(db().CreateColumnFamily({}, std::to_string(i), &handle).ok());
+    families_.push_back(std::make_shared<Family>(database_.lock(), handle));
+  }
+  ASSERT_TRUE(WriteToAll("first").ok());
+  FailBeforeFlushJobsStart();
+  std::future<rocksdb::Status> resumed =
+      std::async(std::launch::async, [&] { return recovery_->Resume(); });
+  ExpectReady(resumed);
+  EXPECT_TRUE(resumed.get().IsNoSpace());
+}
+
+// A snapshot waits for them while it keeps the committer from calling Resume.
+TEST_F(FlushGateTest, JobsThatDeleteObsoleteFilesAreNotHeld) {
+  std::unique_ptr<rocksdb::Iterator> reader(db().NewIterator({}, families_[1]->handle()));
+  ASSERT_TRUE(Flush(*families_[1], true).ok());
+  FailAWrite();
+  ASSERT_TRUE(db().DisableFileDeletions().ok());
+  reader.reset();
+  std::future<rocksdb::Status> listed = std::async(std::launch::async, [&] {
+    rocksdb::VectorLogPtr files;
+    return db().GetSortedWalFiles(files);
+  });
+  ExpectReady(listed);
+}
+
 TEST_F(FlushGateTest, WhoWaitsForAHeldJobGetsTheError) {
   std::future<rocksdb::Status> flushed;
   {
     const BusyPool pool;
     flushed = std::async(std::launch::async, [&] { return Flush(*families_[1], true); });
-    EXPECT_TRUE(ComesTrue(
-        [] { return rocksdb::Env::Default()->GetThreadPoolQueueLen(rocksdb::Env::HIGH) > 0; }));
+    EXPECT_TRUE(ComesTrue([] { return BusyPool::Queued() > 0; }));
     FailAWrite();
   }
   EXPECT_TRUE(flushed.get().IsNoSpace());
@@ -159,10 +214,9 @@ TEST_F(FlushGateTest, HeldJobsLeaveThePoolToOtherDatabasesAndDoNotPreventClosing
   {
     const BusyPool all_threads_are_free;
   }
-  const std::weak_ptr<Family> family = families_[0];
   recovery_.reset();
   families_.clear();
-  EXPECT_TRUE(family.expired());
+  EXPECT_TRUE(database_.expired());
 }
 
 }  // namespace

@@ -189,8 +189,8 @@ Status RocksMetadataLog::SwitchTo(const format::MetadataSnapshot& snapshot, Offs
 // RocksDB would wait for more files before it looks at what was deleted.
 void RocksMetadataLog::GiveBackSpace() {
   {
-    // Not by CompactRange: RocksDB loses a flush if a write fails before the job starts, and then
-    // never resumes (docs/rocksdb-bugs.md). The next write reports a failure.
+    // Not by CompactRange: a flush that begins after a failed write makes the error fatal
+    // (docs/rocksdb-bugs.md). The next write reports a failure.
     const MutexLock lock(write_mutex_);
     if (full_ || failed_ || !db().Flush(FlushAtOnce()).ok()) return;
   }
