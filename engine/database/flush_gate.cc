@@ -192,8 +192,9 @@ rocksdb::Status FlushGate::Resume() {
   if (has_waiting_jobs) {
     // They may start only once Resume is in progress, and it waits for them. The one sign of that
     // is that a second call gets Busy. Either of the two may be the first.
-    std::future<rocksdb::Status> other =
-        std::async(std::launch::async, [this] { return ResumeOrDrain(); });
+    std::packaged_task<rocksdb::Status()> call([this] { return ResumeOrDrain(); });
+    std::future<rocksdb::Status> other = call.get_future();
+    holder_.Start(std::move(call));
     resumed = ResumeOrDrain();
     if (rocksdb::Status others = other.get(); resumed.IsBusy()) resumed = std::move(others);
   } else {

@@ -64,7 +64,7 @@ class FlushGate final : public rocksdb::EnvWrapper {
   int jobs_ GUARDED_BY(mutex_) = 0;
   int jobs_waiting_ GUARDED_BY(mutex_) = 0;   // for a thread of the pool, or at the gate
   int jobs_starting_ GUARDED_BY(mutex_) = 0;  // past the gate, and without their request yet
-  // The pool is shared with other databases, so held jobs wait here.
+  // The pool is shared with other databases, so held jobs wait here. So does the second Resume.
   Worker holder_;
 };
 
