@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <vector>
 
 namespace gneiss::server {
@@ -11,7 +12,8 @@ namespace gneiss::server {
 // than the hash table that finds out which.
 template <class Entry>
 bool RepeatsPartition(const std::vector<Entry>& entries, std::int32_t Entry::* index) {
-  if (entries.size() < 2) return false;
+  if (std::ranges::adjacent_find(entries, std::greater_equal(), index) == entries.end())
+    return false;  // they ascend
   std::vector<std::int32_t> indexes;
   indexes.reserve(entries.size());
   for (const Entry& entry : entries) indexes.push_back(entry.*index);
