@@ -49,6 +49,8 @@ std::int64_t TopicInteger(const ConfigMap& configs, std::string_view name,
 ConfigResult<void> CheckTopicConfigs(const ConfigMap& before, const ConfigMap& configs,
                                      const BrokerConfig& broker) {
   for (const auto& [name, value] : configs) {
+    // An older Kafka may have accepted it (KAFKA-19851).
+    if (const auto old = before.find(name); old != before.end() && old->second == value) continue;
     const ConfigKey* key = FindTopicKey(name);
     if (key == nullptr) {
       return RefuseConfig(ErrorCode::kInvalidConfig, "Unknown topic config name: " + name);

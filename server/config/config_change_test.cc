@@ -57,6 +57,12 @@ TEST_F(ConfigChangeTest, AppendingWhatIsThereAndSubtractingWhatIsNotChangesNothi
   EXPECT_EQ(Code({Change(kDelete, "segment.bytes", std::nullopt)}), ErrorCode::kNone);
 }
 
+TEST_F(ConfigChangeTest, AConfigThatKafkaHasRemovedMayStayButNotChange) {
+  current_["message.format.version"] = "3.0-IV1";
+  EXPECT_EQ(Code({Change(kSet, "retention.ms", "5")}), ErrorCode::kNone);
+  EXPECT_EQ(Code({Change(kSet, "message.format.version", "2.8")}), ErrorCode::kInvalidConfig);
+}
+
 TEST_F(ConfigChangeTest, TopicRefusalsCarryKafkasCodes) {
   EXPECT_EQ(Code({Change(kSet, "nope", "1")}), ErrorCode::kInvalidConfig);
   EXPECT_EQ(Code({Change(kSet, "retention.ms", "abc")}), ErrorCode::kInvalidConfig);
