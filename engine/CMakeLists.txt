@@ -64,6 +64,7 @@ gneiss_library(gneiss_engine_cold COLD
     rocks/rocks_options.cc
     segment/segment_rewrite.cc set_aside/entry_directory.cc set_aside/entry_reader.cc
     snapshot/database_cut.cc snapshot/directory_copy.cc snapshot/engine_snapshot.cc
+    snapshot/missing_stores.cc
     snapshot/file_transfer.cc snapshot/options_text.cc snapshot/staged_directory.cc
     store/family_maker.cc store/pending_clones.cc
     store/store_set_aside.cc store/store_shutdown.cc store/store_stats.cc stores/data_directory.cc

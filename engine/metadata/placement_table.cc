@@ -9,10 +9,9 @@
 
 namespace gneiss::engine {
 
-Status PlacementTable::Load(
-    const std::function<void(const format::PartitionRef&, const format::Placement&)>& found) const {
+Status PlacementTable::Load(rocksdb::DB& metadata, const Visitor& found) {
   const std::string begin = format::PlacementsBegin();
-  const std::unique_ptr<rocksdb::Iterator> it(metadata_.db().NewIterator(rocksdb::ReadOptions()));
+  const std::unique_ptr<rocksdb::Iterator> it(metadata.NewIterator(rocksdb::ReadOptions()));
   for (it->Seek(begin); it->Valid() && it->key().starts_with(begin); it->Next()) {
     GNEISS_ASSIGN_OR_RETURN(const auto ref, format::DecodePlacementKey(ToText(it->key())));
     GNEISS_ASSIGN_OR_RETURN(const auto placement, format::DecodePlacement(ToText(it->value())));

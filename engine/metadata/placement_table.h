@@ -20,8 +20,9 @@ class PlacementTable {
   explicit PlacementTable(RocksMetadataLog& metadata) : metadata_(metadata) {}
 
   // Calls `found` for each placement, in the order of topic ids and partitions.
-  Status Load(const std::function<void(const format::PartitionRef&, const format::Placement&)>&
-                  found) const;
+  using Visitor = std::function<void(const format::PartitionRef&, const format::Placement&)>;
+  static Status Load(rocksdb::DB& metadata, const Visitor& found);
+  Status Load(const Visitor& found) const { return Load(metadata_.db(), found); }
 
   // Durable when it returns: one fsync for all, and for what other threads record while an earlier
   // one lasts. Blocks.

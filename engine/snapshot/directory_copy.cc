@@ -17,6 +17,7 @@
 #include "engine/format/format.h"
 #include "engine/segment/segment_directory.h"
 #include "engine/segment/segment_journal.h"
+#include "engine/snapshot/missing_stores.h"
 #include "engine/snapshot/staged_directory.h"
 
 namespace gneiss::engine {
@@ -126,6 +127,8 @@ Result<SnapshotReport> CopyDataDirectories(const DirectoryCopyOptions& options,
   for (const fs::path& directory : options.data_dirs) {
     GNEISS_ASSIGN_OR_RETURN(locks.emplace_back(), ReadLock::Take(directory));
   }
+  if (options.needs_all_stores)
+    GNEISS_RETURN_IF_ERROR(CheckNoStoreIsMissing(options.data_dirs, options.metadata_dir));
   FileTransfer transfer(options.durability, options.is_interrupted);
   GNEISS_ASSIGN_OR_RETURN(const auto staged, StagedDirectory::Create(to, transfer));
   for (std::size_t dir = 0; dir < options.data_dirs.size(); ++dir) {

@@ -21,6 +21,7 @@ struct DirectoryCopyOptions {
   std::filesystem::path metadata_dir;
   FileTransfer::Durability durability = FileTransfer::Durability::kSynced;
   std::function<bool()> is_interrupted = nullptr;  // what was copied is removed again then
+  bool needs_all_stores = true;  // false: a broker on the copy reports those that are missing
 };
 
 // A copy, in the form of a snapshot, of data directories that no broker is running on. SSTs are

@@ -230,6 +230,21 @@ TEST_F(SnapshotTest, ACopyOfAStoppedBrokerIsTheSame) {
   }
 }
 
+TEST_F(SnapshotTest, ACopyOfAStoppedBrokerNeedsAllOfItsStores) {
+  Open(2);
+  for (int i = 0; i < 4; ++i) ASSERT_TRUE(AppendAndWait(*Partition(*engine_, i), BatchOf({"a"})));
+  ASSERT_TRUE(engine_->Close());
+  engine_.reset();
+  const auto refusal = [this](const std::vector<fs::path>& given) {
+    const auto copied = CopyDataDirectories({given, data_dirs_.front()}, dir_ / "copy");
+    return copied ? "" : copied.error().detail;
+  };
+  EXPECT_THAT(refusal({data_dirs_.front()}), HasSubstr("2 of the broker's partitions"));
+  fs::remove_all(data_dirs_.back() / "store-00");
+  EXPECT_THAT(refusal(data_dirs_), HasSubstr("store-00 is missing"));
+  EXPECT_FALSE(fs::exists(dir_ / "copy"));
+}
+
 TEST_F(SnapshotTest, AnInterruptedCopyLeavesNothing) {
   Open(2);
   ASSERT_TRUE(AppendAndWait(*Partition(*engine_, 0), BatchOf({"a"})));

@@ -52,7 +52,8 @@ Result<std::unique_ptr<ThrowAwayCopy>> ThrowAwayCopy::Make(const std::string& fr
       engine::CopyDataDirectories({.data_dirs = engine::WithSnapshotDataDirs({original}),
                                    .metadata_dir = original,
                                    .durability = engine::FileTransfer::Durability::kNone,
-                                   .is_interrupted = &StopRequest::IsMade},
+                                   .is_interrupted = &StopRequest::IsMade,
+                                   .needs_all_stores = false},
                                   copy->data_dir()));
   LOG(INFO) << "running on a throw-away copy from=" << original.string()
             << " data_dir=" << copy->data_dir().string()
