@@ -140,6 +140,7 @@ class MirrorTest(MirrorCase):
             self.upstream.delete_records(self.topic, 3)
         for _ in range(2):
             self.await_equal(lambda: self.local.metric("stopped_partitions"), 1)
+            self.assertNotEqual(self.local.metric("lag_records"), 0)
             self.assertEqual(self.local.values(self.topic), [b"the last copy"])
             error, _ = self.local.produce(self.topic, batch([b"refused"]))
             self.assertEqual(error, KafkaError.NOT_ENOUGH_REPLICAS)

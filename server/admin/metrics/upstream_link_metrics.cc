@@ -2,6 +2,7 @@
 #include "server/admin/metrics/upstream_link_metrics.h"
 
 #include <algorithm>
+#include <limits>
 #include <tuple>
 
 #include "server/base/limits.h"
@@ -51,7 +52,9 @@ void AddUpstreamMetrics(UpstreamClient* client, MetricFamilies& out) {
   errors.Add({}, client->problems().reports());
   for (const auto& [name, topic] : LinkedTopicRows(client->metrics())) {
     const Labels labels{{"topic", name}};
-    lag.Add(labels, static_cast<double>(topic.lag_records));
+    // Not omitted: a sum over topics or brokers would then be 0.
+    lag.Add(labels, topic.is_lag_known ? static_cast<double>(topic.lag_records)
+                                       : std::numeric_limits<double>::quiet_NaN());
     lag_time.Add(labels, std::chrono::duration<double>(topic.lag_time).count());
     dropped.Add(labels, static_cast<double>(topic.dropped_records));
     doubtful.Add(labels, static_cast<double>(topic.doubtful_records));

@@ -9,12 +9,13 @@
 
 namespace gneiss::server {
 
-void UpstreamMetrics::SetLag(const TopicPartition& tp, std::int64_t records,
+void UpstreamMetrics::SetLag(const TopicPartition& tp, std::optional<std::int64_t> records,
                              std::optional<TimePoint> behind_since) {
   constexpr std::int64_t kLagMax = std::int64_t{1} << 42;  // so that a topic's sum cannot overflow
   const MutexLock lock(mutex_);
   PartitionValues& values = topics_[tp.topic][tp.partition];
-  values.lag_records = std::clamp<std::int64_t>(records, 0, kLagMax);
+  values.lag_records = records;
+  if (records) values.lag_records = std::clamp<std::int64_t>(*records, 0, kLagMax);
   values.behind_since = behind_since;
 }
 
@@ -70,7 +71,8 @@ std::map<std::string, UpstreamMetrics::Topic> UpstreamMetrics::Topics(TimePoint 
     for (const auto& [id, values] : partitions) {
       const auto behind = now - values.behind_since.value_or(now);
       sum.lag_time = std::max(sum.lag_time, std::chrono::floor<std::chrono::milliseconds>(behind));
-      sum.lag_records += values.lag_records;
+      sum.lag_records += values.lag_records.value_or(0);
+      sum.is_lag_known = sum.is_lag_known && values.lag_records;
       sum.dropped_records += values.dropped_records;
       sum.doubtful_records += values.doubtful_records;
       if (!values.stop_reason.empty()) ++sum.stopped_partitions[values.stop_reason];

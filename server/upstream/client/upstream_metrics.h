@@ -20,16 +20,18 @@ namespace gneiss::server {
 class UpstreamMetrics {
  public:
   struct Topic {
-    std::int64_t lag_records = 0;
+    std::int64_t lag_records = 0;           // of the partitions whose lag is known
+    bool is_lag_known = true;               // of all
     std::chrono::milliseconds lag_time{0};  // the largest of its partitions
     std::int64_t dropped_records = 0;
     std::int64_t doubtful_records = 0;
     std::map<std::string, std::int64_t> stopped_partitions{};  // by reason
   };
 
-  // The lag in seconds counts from `behind_since`, and so grows without further calls.
-  void SetLag(const TopicPartition& tp, std::int64_t records, std::optional<TimePoint> behind_since)
-      EXCLUDES(mutex_);
+  // The lag in seconds counts from `behind_since`, and so grows without further calls. Without
+  // `records`, and before the first call, the lag is unknown.
+  void SetLag(const TopicPartition& tp, std::optional<std::int64_t> records,
+              std::optional<TimePoint> behind_since) EXCLUDES(mutex_);
   // Totals of the partition, not increments.
   void SetDropped(const TopicPartition& tp, std::int64_t records) EXCLUDES(mutex_);
   void SetDoubtful(const TopicPartition& tp, std::int64_t records) EXCLUDES(mutex_);
@@ -47,7 +49,7 @@ class UpstreamMetrics {
 
  private:
   struct PartitionValues {
-    std::int64_t lag_records = 0;
+    std::optional<std::int64_t> lag_records{};
     std::optional<TimePoint> behind_since{};
     std::int64_t dropped_records = 0;
     std::int64_t doubtful_records = 0;

@@ -23,7 +23,10 @@ TEST(UpstreamMetricsTest, PartitionsAddUpAndAStopIsLoggedOncePerTopic) {
   EXPECT_EQ(topic.lag_time, std::chrono::seconds(2));
   EXPECT_EQ(topic.stopped_partitions.at("denied"), 2);
   EXPECT_EQ(log.Count("grant Read"), 1);
-  for (const int index : {1, 2}) metrics.Remove({"t", PartitionId(index)});
+  EXPECT_TRUE(topic.is_lag_known);
+  metrics.SetStopped({"t", PartitionId(3)}, "denied", "grant Read");
+  EXPECT_FALSE(metrics.Topics(now).at("t").is_lag_known);
+  for (const int index : {1, 2, 3}) metrics.Remove({"t", PartitionId(index)});
   EXPECT_TRUE(metrics.Topics(now).empty());
 }
 

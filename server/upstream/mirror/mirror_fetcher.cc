@@ -79,7 +79,10 @@ void MirrorFetcher::Run() {
     }
     connection_.Close();
     generation_ = 0;
-    for (const auto& [key, as] : assignments_) client_.RequestRefresh(as.partition->tp.topic);
+    for (const auto& [key, as] : assignments_) {
+      as.mirrored->report().ForgetLag();
+      client_.RequestRefresh(as.partition->tp.topic);
+    }
     due = std::max(connection_.retry_at(), Clock::System().Now() + kMirrorFetchPause);
   }
   connection_.Close();

@@ -35,7 +35,7 @@ MirrorStopText TextOf(MirrorStop stop) {
       return {"not_authorized", "upstream denies access", "grant Read on the topic upstream"};
     case MirrorStop::kOldFormat:
       return {"old_format", "upstream has records in a message format before version 2",
-              "delete them upstream, or wait until they expire"};
+              "wait until they expire, or copy this topic with MirrorMaker"};
     case MirrorStop::kInvalidBatch:
       return {"invalid_batch", "upstream's next batch cannot be copied", "check upstream's log"};
     case MirrorStop::kStorageError:
@@ -53,7 +53,9 @@ MirrorReport::MirrorReport(UpstreamMetrics& metrics, const Partition& partition,
       topic_id_(partition.topic_id),
       log_(partition.log),
       replace_(partition.config->link.IsMirror() ? ReplaceCacheFn() : std::move(replace)),
-      local_end_(partition.log->offsets().log_end) {}
+      local_end_(partition.log->offsets().log_end) {
+  ForgetLag();
+}
 
 CopyStatus MirrorReport::status() const {
   const auto log = replace_ ? log_.lock() : nullptr;
@@ -73,6 +75,22 @@ void MirrorReport::SetVerified(bool is_verified) {
   const MutexLock lock(mutex_);
   status_.is_verified = is_verified;
   if (is_verified) status_.is_denied = false;
+  if (!is_verified) ReportLagWithoutProgress();
+}
+
+void MirrorReport::ForgetLag() {
+  const MutexLock lock(mutex_);
+  ReportLagWithoutProgress();
+}
+
+// A response that cannot be copied still tells upstream's end. An older one does not.
+void MirrorReport::ReportLagWithoutProgress() {
+  if (is_closed_ || replace_) return;
+  const TimePoint now = Clock::System().Now();
+  if (std::exchange(lag_, -1) >= 0) stalled_since_ = status_.behind_since.value_or(now);
+  const std::int64_t lag = status_.upstream_end - local_end_;
+  const bool is_known = lag > 0 && now - upstream_end_seen_ < std::chrono::seconds(1);
+  metrics_.SetLag(tp_, is_known ? std::optional(lag) : std::nullopt, stalled_since_);
 }
 
 void MirrorReport::SetUpstreamStart(Offset start) {
@@ -84,6 +102,7 @@ void MirrorReport::SetUpstreamEnd(Offset last_stable, Offset end) {
   const MutexLock lock(mutex_);
   status_.upstream_stable = last_stable < Offset(0) ? end : std::min(last_stable, end);
   status_.upstream_end = end;
+  upstream_end_seen_ = Clock::System().Now();
 }
 
 void MirrorReport::SetBehind(bool is_behind) {
@@ -131,6 +150,7 @@ void MirrorReport::AddDropped(Offset from, Offset to) {
 void MirrorReport::Stop(MirrorStop stop, const std::string& detail) {
   const MutexLock lock(mutex_);
   if (stop == MirrorStop::kNotAuthorized) status_.is_denied = true;
+  ReportLagWithoutProgress();
   if (is_closed_ || std::exchange(stop_, stop) == stop) return;
   if (replace_ && (stop == MirrorStop::kTopicGone || stop == MirrorStop::kOtherCluster)) {
     replace_(tp_.topic, topic_id_);

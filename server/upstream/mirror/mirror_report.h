@@ -46,6 +46,8 @@ class MirrorReport {
   void SetPaused() EXCLUDES(mutex_);  // behind on purpose, which is no lag
   // Ends a stop if the log has grown or is complete.
   void SetProgress(Offset local_end, Offset upstream_end, TimePoint now) EXCLUDES(mutex_);
+  // Of a mirror that has lost sight of upstream's end, until the next SetProgress.
+  void ForgetLag() EXCLUDES(mutex_);
   void AddDropped(Offset from, Offset to) EXCLUDES(mutex_);
   // Has a cache replaced if its topic is gone.
   void Stop(MirrorStop stop, const std::string& detail = "") EXCLUDES(mutex_);
@@ -53,6 +55,8 @@ class MirrorReport {
   void Close() EXCLUDES(mutex_);
 
  private:
+  void ReportLagWithoutProgress() REQUIRES(mutex_);
+
   UpstreamMetrics& metrics_;
   const TopicPartition tp_;
   const Uuid topic_id_;
@@ -66,6 +70,8 @@ class MirrorReport {
   Offset local_end_ GUARDED_BY(mutex_);
   Offset lag_target_ GUARDED_BY(mutex_) = kNoOffset;  // upstream's end at behind_since
   std::int64_t lag_ GUARDED_BY(mutex_) = -1;
+  TimePoint stalled_since_ GUARDED_BY(mutex_) = Clock::System().Now();  // while lag_ is -1
+  TimePoint upstream_end_seen_ GUARDED_BY(mutex_){};
   std::int64_t dropped_ GUARDED_BY(mutex_) = 0;
 };
 

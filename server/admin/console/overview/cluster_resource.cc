@@ -111,7 +111,7 @@ boost::json::value UpstreamJson(const ConsoleRequest& request) {
     boost::json::array stopped;
     for (const auto& [reason, count] : topic.stopped_partitions) stopped.emplace_back(reason);
     rows.push_back({{"name", name},
-                    {"lag", topic.lag_records},
+                    {"lag", topic.is_lag_known ? boost::json::value(topic.lag_records) : nullptr},
                     {"lag_seconds", std::chrono::duration<double>(topic.lag_time).count()},
                     {"dropped_records", topic.dropped_records},
                     {"stopped", std::move(stopped)}});
