@@ -7,6 +7,7 @@
 
 #include "server/backup/backup_responses.h"
 #include "server/cluster/controller/undo_source.h"
+#include "server/config/copied_configs.h"
 #include "server/config/event_topics.h"
 #include "server/config/tiering_rules.h"
 #include "server/metadata/remote_configs.h"
@@ -38,10 +39,8 @@ ConfigMap ConfigsOfUndo(ConfigMap configs, const engine::UndoSource& source, boo
   // The live topic, or upstream, delivers these timers.
   if (keeps_all || ReadTopicLink(configs).IsCopy()) configs.erase(kDelayTargetConfig);
   std::erase_if(configs, [keeps_all](const auto& config) {
-    const std::string& name = config.first;
-    return name == kRemoteEpochConfig || name.starts_with("gneiss.clone.") ||
-           name.starts_with("gneiss.upstream") || name.ends_with(".throttled.replicas") ||
-           (keeps_all && (name.starts_with("local.retention.") || name.starts_with("remote.")));
+    const ConfigScope scope = ScopeOfTopicConfig(config.first);
+    return scope == ConfigScope::kOneTopic || (keeps_all && scope == ConfigScope::kTier);
   });
   if (keeps_all) configs["retention.ms"] = configs["retention.bytes"] = "-1";
   configs[kRemoteSourceConfig] = UndoSourceText(source);

@@ -28,8 +28,8 @@ target_link_libraries(gneiss_server_cold PRIVATE ${GNEISS_RE2})
 
 # Types, defaults and ranges of settings, for the broker and its tools.
 gneiss_library(gneiss_config_schema PART_OF gneiss_client_support
-  SOURCES broker_keys.cc config_schema.cc group_keys.cc listener_settings.cc share_keys.cc
-          topic_keys.cc upstream_keys.cc
+  SOURCES broker_keys.cc config_schema.cc copied_configs.cc group_keys.cc listener_settings.cc
+          share_keys.cc topic_keys.cc upstream_keys.cc
   DEPS gneiss_common gneiss_messages gneiss_frame)
 target_link_libraries(gneiss_server PUBLIC gneiss_config_schema)
 

@@ -10,6 +10,7 @@
 #include "server/base/internal_topic_names.h"
 #include "server/base/text.h"
 #include "server/config/effective_config.h"
+#include "server/config/tiering_rules.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/client/calls/create_topics.h"
 #include "server/seed/apply.h"
@@ -76,6 +77,17 @@ void KeepExpiredRecords(const Seed& seed, const server::Broker& broker,
   }
 }
 
+// An export keeps them, for a broker that has a bucket too.
+void DropBackupConfigs(std::vector<Topic>& topics) {
+  for (Topic& topic : topics) {
+    const auto needs_bucket = [](const auto& config) {
+      return config.first == server::kRemoteBackupConfig && server::ConfigBoolean(config.second);
+    };
+    if (std::erase_if(topic.configs, needs_bucket) == 0) continue;
+    LOG(WARNING) << "seed: without tiered storage there is no backup of topic=" << topic.name;
+  }
+}
+
 std::string_view FieldAtFault(const Topic& topic, protocol::ErrorCode code,
                               const std::string& text) {
   using enum protocol::ErrorCode;
@@ -111,6 +123,7 @@ Status CreateTopics(const Seed& seed, const Target& target) {
   GNEISS_ASSIGN_OR_RETURN(std::vector<Topic> topics,
                           TopicsToCreate(seed, *target.broker.metadata().image()));
   KeepExpiredRecords(seed, target.broker, topics);
+  if (!server::HasTieredStorage(target.broker.config())) DropBackupConfigs(topics);
   for (std::span<const Topic> rest = topics; !rest.empty();) {
     std::size_t count = 0;
     std::int64_t size = 0;

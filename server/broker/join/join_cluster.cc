@@ -30,6 +30,7 @@
 #include "server/cluster/member/clean_stop.h"
 #include "server/cluster/member/cluster_member.h"
 #include "server/config/config_change.h"
+#include "server/config/copied_configs.h"
 #include "server/config/tiering_rules.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/schema_ids_config.h"
@@ -101,7 +102,8 @@ class Joining {
   Status CopyGroupConfigs(const MetadataImage& cluster);
   Status CopySchemaIds();
   Status Create(const client::CreateTopics& request);
-  client::CreateTopics::Topic RequestFor(const TopicImage& topic, const ConfigMap& retention) const;
+  client::CreateTopics::Topic RequestFor(const TopicImage& topic, const ConfigMap& retention,
+                                         const MetadataImage& cluster) const;
   Status TakeProducerIds(std::int64_t broker_epoch);
   void TellWhatStays() const;
   Status MoveData() const;
@@ -269,7 +271,7 @@ Status Joining::CheckSettings(const MetadataImage& cluster) {
   client::CreateTopics request;
   request.validate_only = true;
   for (const auto& topic : TopicsToMove(*local_)) {
-    client::CreateTopics::Topic one = RequestFor(*topic, retention);
+    client::CreateTopics::Topic one = RequestFor(*topic, retention, cluster);
     one.assignments.clear();  // to a broker that they do not know
     one.num_partitions = 1;
     one.replication_factor = 1;
@@ -289,8 +291,8 @@ Status Joining::CheckSettings(const MetadataImage& cluster) {
 
 // ---- In the cluster ----
 
-client::CreateTopics::Topic Joining::RequestFor(const TopicImage& topic,
-                                                const ConfigMap& retention) const {
+client::CreateTopics::Topic Joining::RequestFor(const TopicImage& topic, const ConfigMap& retention,
+                                                const MetadataImage& cluster) const {
   client::CreateTopics::Topic request{topic.name};
   for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
     request.assignments.push_back({static_cast<std::int32_t>(i), {self_.value()}});
@@ -300,8 +302,14 @@ client::CreateTopics::Topic Joining::RequestFor(const TopicImage& topic,
   for (const auto& [name, value] : settings) {
     // Where a clone came from is nobody else's business.
     if (name == kCloneSourceConfig || name == kCloneAtConfig) continue;
-    if (name.starts_with("gneiss.remote.")) continue;  // the cluster has its own bucket, if any
-    if (IsTopicLinkConfig(name)) continue;             // see CopyLink
+    if (IsTopicLinkConfig(name)) continue;  // see CopyLink
+    const bool is_of_backup = ScopeOfTopicConfig(name) == ConfigScope::kBackup;
+    if (is_of_backup && !(HasRemoteOwner(cluster) && HasTieredStorage(options_.config))) {
+      LOG(WARNING) << "joining: the cluster has no bucket, so " << name
+                   << " is left out topic=" << topic.name;
+      continue;
+    }
+    if (!is_of_backup && name.starts_with("gneiss.remote.")) continue;  // of the old bucket
     request.configs.push_back({name, value});
   }
   return request;
@@ -328,7 +336,7 @@ Status Joining::MapTopics(const MetadataImage& cluster) {
       continue;
     }
     GNEISS_RETURN_IF_ERROR(CopyLink(topic->name, cluster));
-    request.topics.push_back(RequestFor(*topic, retention));
+    request.topics.push_back(RequestFor(*topic, retention, cluster));
     partitions += topic->partitions.size();
     if (partitions < kPartitionsPerCall) continue;
     GNEISS_RETURN_IF_ERROR(Create(std::exchange(request, {})));

@@ -8,6 +8,7 @@
 #include "protocol/base/utf8.h"
 #include "server/base/text.h"
 #include "server/config/config_schema.h"
+#include "server/config/copied_configs.h"
 #include "server/seed/format/writer.h"
 #include "server/tools/config_calls.h"
 #include "server/tools/consumer/completed_fetch.h"
@@ -33,12 +34,6 @@ constexpr OptionSpec kExportOptions[] = {
 
 constexpr std::size_t kDefaultOffsetMetadataBytes = 4096;
 
-// The others refer to brokers, topics or storage that the seeded broker does not have.
-bool IsPortableConfig(const std::string& name) {
-  return !name.starts_with("gneiss.clone.") && !name.starts_with("gneiss.upstream") &&
-         !name.starts_with("remote.") && !name.ends_with(".throttled.replicas");
-}
-
 // Broker-wide values of these become the topic's own: they decide which records it takes and keeps.
 bool IsExportedConfig(const ConfigEntry& config) {
   constexpr std::string_view kInherited[] = {"cleanup.policy",
@@ -51,10 +46,10 @@ bool IsExportedConfig(const ConfigEntry& config) {
                                              "min.compaction.lag.ms",
                                              "retention.bytes",
                                              "retention.ms"};
-  if (!config.value || !IsPortableConfig(config.name)) return false;
+  if (!config.value || server::ScopeOfTopicConfig(config.name) > server::ConfigScope::kBackup)
+    return false;
   if (ConfigSource{config.config_source} == ConfigSource::kTopic) return true;
-  return server::IsAmong(kInherited, config.name) &&
-         *config.value != server::FindTopicKey(config.name)->default_value;
+  return server::IsAmong(kInherited, config.name) && server::DiffersFromDefault(config);
 }
 
 class SeedExport {
@@ -90,11 +85,22 @@ class SeedExport {
     std::erase_if(topics, [&](const Topic& topic) {
       return topic.internal || (missing.erase(topic.name) == 0 && options_.Has("topic"));
     });
+    PutDelayTopicsFirst(topics);
     const auto schemas = std::ranges::find(topics, schemas_topic_.value_or(""), &Topic::name);
     if (schemas != topics.end()) std::rotate(topics.begin(), schemas, schemas + 1);
     if (missing.empty()) return topics;
     throw CommandFailed("Topic '" + *missing.begin() +
                         "' does not exist, is internal, or may not be described.");
+  }
+
+  // A timer that fires meanwhile is then in both topics, and not in neither.
+  void PutDelayTopicsFirst(std::vector<Topic>& topics) {
+    const std::string target = "gneiss.delay.target";
+    std::vector<std::string> names;
+    for (const Topic& topic : topics) names.push_back(topic.name);
+    auto configs = DescribeTopicConfigs(cluster_, names, {target});
+    std::ranges::stable_partition(
+        topics, [&](const Topic& topic) { return configs[topic.name].contains(target); });
   }
 
   void ReadCommittedOffsets() {
@@ -126,8 +132,9 @@ class SeedExport {
 
   std::map<std::string, std::string> ConfigsOf(const std::string& topic) {
     std::map<std::string, std::string> configs;
-    for (const ConfigEntry& config :
-         DescribeConfig(cluster_, ConfigKind::kTopic, topic, Synonyms::kWithout)) {
+    auto described = DescribeConfig(cluster_, ConfigKind::kTopic, topic, Synonyms::kWithout);
+    server::TranslateTimestampLimits(described);
+    for (const ConfigEntry& config : described) {
       if (!IsExportedConfig(config)) continue;
       const server::ConfigKey* const key = server::FindTopicKey(config.name);
       if (key != nullptr && server::CheckConfigValue(*key, *config.value)) {

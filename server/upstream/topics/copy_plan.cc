@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "server/config/config_schema.h"
+#include "server/config/copied_configs.h"
 #include "server/config/effective_config.h"
 #include "server/config/event_topics.h"
 
@@ -19,10 +20,8 @@ constexpr std::string_view kAlwaysCopiedConfigs[] = {
 // These decide what consumers read, so upstream's broker settings for them count too.
 constexpr std::string_view kInheritedConfigPrefixes[] = {"compression.", "max.", "message.",
                                                          "min.cleanable."};
-// These refer to upstream's brokers, tiered storage, schema registry or own link.
-constexpr std::string_view kForeignConfigPrefixes[] = {
-    "confluent.", "follower.", "gneiss.clone.", "gneiss.upstream",
-    "internal.",  "leader.",   "local.",        "remote."};
+// These refer to upstream's schema registry and files.
+constexpr std::string_view kForeignConfigPrefixes[] = {"confluent.", "internal."};
 
 bool IsAlwaysCopied(std::string_view config) {
   return std::ranges::count(kAlwaysCopiedConfigs, config) > 0;
@@ -32,10 +31,14 @@ bool HasConfigPrefix(std::string_view name, std::span<const std::string_view> pr
   return std::ranges::any_of(prefixes, [name](auto prefix) { return name.starts_with(prefix); });
 }
 
-bool IsValidForCopy(const std::string& name, const std::string& value, std::size_t replicas) {
+bool IsValidForCopy(const std::string& name, const std::string& value, std::size_t replicas,
+                    bool has_bucket) {
   constexpr std::size_t kValueBytesMax = 64, kTopicNameBytesMax = 249;
   const ConfigKey* const key = FindTopicKey(name);
   if (key == nullptr || HasConfigPrefix(name, kForeignConfigPrefixes)) return false;
+  const ConfigScope scope = ScopeOfTopicConfig(name);
+  if (scope != ConfigScope::kRecords && (scope != ConfigScope::kBackup || !has_bucket))
+    return false;
   const std::size_t bytes_max = name == kDelayTargetConfig ? kTopicNameBytesMax : kValueBytesMax;
   if (value.size() > bytes_max || !CheckConfigValue(*key, value)) return false;
   // The copy must still take writes with one replica down.
@@ -66,17 +69,21 @@ std::set<std::string> KeepLocalConfigs(const ConfigMap& current, ConfigMap& want
 }
 
 ConfigCopy CopiedConfigs(const protocol::DescribeConfigsResponse::DescribeConfigsResult& described,
-                         std::size_t replicas) {
+                         std::size_t replicas, bool has_bucket) {
   ConfigCopy copy;
   if (described.error_code != 0) return copy;
-  for (const auto& config : described.configs) {
+  std::vector<DescribedConfig> configs = described.configs;
+  TranslateTimestampLimits(configs);
+  for (const DescribedConfig& config : configs) {
     const auto source = static_cast<ConfigSource>(config.config_source);
-    const bool is_inherited =
-        source != ConfigSource::kDefault && HasConfigPrefix(config.name, kInheritedConfigPrefixes);
+    const bool is_inherited = (source != ConfigSource::kDefault || DiffersFromDefault(config)) &&
+                              HasConfigPrefix(config.name, kInheritedConfigPrefixes);
     if (source != ConfigSource::kTopic && !is_inherited && !IsAlwaysCopied(config.name)) continue;
-    if (config.value && IsValidForCopy(config.name, *config.value, replicas)) {
+    if (config.value && IsValidForCopy(config.name, *config.value, replicas, has_bucket)) {
       copy.copied[config.name] = *config.value;
-    } else if (source == ConfigSource::kTopic && !config.name.starts_with("gneiss.")) {
+    } else if (source == ConfigSource::kTopic &&
+               (!config.name.starts_with("gneiss.") ||
+                ScopeOfTopicConfig(config.name) == ConfigScope::kBackup)) {
       copy.skipped.insert(config.name);
     }
   }

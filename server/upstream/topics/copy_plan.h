@@ -28,7 +28,7 @@ struct ConfigCopy {
 
 // The configs of a copy that has so many replicas.
 ConfigCopy CopiedConfigs(const protocol::DescribeConfigsResponse::DescribeConfigsResult& described,
-                         std::size_t replicas);
+                         std::size_t replicas, bool has_bucket = false);
 
 // Retention that upstream does not tell is unlimited, so that it cannot empty a promoted topic.
 ConfigMap ConfigsOfNewCopy(UpstreamMode mode, const client::TopicMetadata& topic, ConfigMap copied);

@@ -35,6 +35,24 @@ TEST(CopyPlanTest, CopiesTheConfigsThatApplyHereAndNamesTheOthers) {
   EXPECT_TRUE(CopiedConfigs(described, /*replicas=*/2).skipped.contains("min.insync.replicas"));
 }
 
+TEST(CopyPlanTest, TheTimestampLimitsOfAnOlderKafkaAreKept) {
+  const std::string none = std::to_string(INT64_MAX);
+  const auto copied = [](const ConfigMap& defaults) {
+    protocol::DescribeConfigsResponse::DescribeConfigsResult described;
+    for (const auto& [name, value] : defaults) {
+      described.configs.emplace_back().name = "message.timestamp." + name + ".max.ms";
+      described.configs.back().value = value;
+      described.configs.back().config_source = std::to_underlying(ConfigSource::kDefault);
+    }
+    return CopiedConfigs(described, /*replicas=*/1).copied;
+  };
+  const std::string after = "message.timestamp.after.max.ms";
+  EXPECT_EQ(copied({{"difference", none}}), (ConfigMap{{after, none}}));
+  EXPECT_EQ(copied({{"difference", "5"}, {"after", "7"}, {"before", none}}),
+            (ConfigMap{{after, "7"}, {"message.timestamp.before.max.ms", "5"}}));
+  EXPECT_EQ(copied({{"after", "3600000"}, {"before", none}}), ConfigMap());
+}
+
 TEST(CopyPlanTest, OnlyCopiedValuesFollowUpstream) {
   CopiedValues copied{{"segment.ms", "1"}, {"flush.ms", "5"}};
   const ConfigMap current{{"segment.ms", "1"}, {"flush.ms", "1"}, {"retention.ms", "1"}};

@@ -16,6 +16,7 @@
 #include "server/cluster/controller/topic_name.h"
 #include "server/config/config_change.h"
 #include "server/config/event_topics.h"
+#include "server/config/tiering_rules.h"
 #include "server/upstream/client/upstream_client.h"
 #include "server/upstream/topics/copy_plan.h"
 
@@ -189,7 +190,8 @@ ConfigMap TopicSync::ConfigsToCopy(
   const MetadataImagePtr image = parts_.metadata.image();
   const auto local = image->FindTopic(name);
   ConfigCopy configs =
-      CopiedConfigs(described, local == nullptr ? 1 : local->partitions.front().replicas.size());
+      CopiedConfigs(described, local == nullptr ? 1 : local->partitions.front().replicas.size(),
+                    HasRemoteOwner(*image));
   // Only a new copy can get these.
   std::erase_if(configs.copied, [&](const auto& config) {
     const bool is_late = local != nullptr && IsEventConfig(config.first) &&
