@@ -41,8 +41,7 @@ class CompressionTest(test_tiered.TieredTopicCase):
         with disk.being(State.LOW):
             self.alter({"gneiss.storage.compression": "zstd"})
             self.await_compression(self.first)
-            self.assertGreater(self.share_on_disk(self.second), 1)
-        self.await_compression(self.second)
+            self.await_compression(self.second)
         self.assert_has_all()
 
         to, data = self.cluster.folder / "snapshot", self.first.place.folder / "data"

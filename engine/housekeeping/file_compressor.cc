@@ -4,6 +4,7 @@
 #include <glog/logging.h>
 #include <zstd.h>
 #include <algorithm>
+#include <filesystem>
 
 #include "engine/database/batch_cursor.h"
 #include "engine/housekeeping/file_rewrite.h"
@@ -17,8 +18,11 @@ constexpr std::chrono::seconds kCompressInterval{2};
 constexpr std::chrono::seconds kPauseForOthers{20};
 constexpr std::int64_t kDiskBlockBytes = 4096;
 
-// By four samples. RocksDB, too, wants an eighth to be saved.
-Result<bool> WouldShrink(const std::shared_ptr<Family>& family, const LogFile& file) {
+// RocksDB, too, wants an eighth to be saved.
+constexpr double kRatioMax = 0.875;
+
+// The compressed size as a share of the present one, by four samples.
+Result<double> EstimateRatio(const std::shared_ptr<Family>& family, const LogFile& file) {
   constexpr int kSamples = 4;
   constexpr std::size_t kSampleBytes = std::size_t{64} << 10;
   std::size_t before = 0, after = 0;
@@ -38,7 +42,13 @@ Result<bool> WouldShrink(const std::shared_ptr<Family>& family, const LogFile& f
     before += sample.size();
     after += ZSTD_isError(size) != 0 ? sample.size() : size;
   }
-  return after < before - before / 8;
+  return before == 0 ? 1.0 : static_cast<double>(after) / static_cast<double>(before);
+}
+
+// Whether it would stay on the disk for a snapshot, a clone or records that were set aside.
+bool HasOtherLinks(const Store& store, const LogFile& file) {
+  std::error_code error;
+  return std::filesystem::hard_link_count(store.path() / file.name, error) != 1;
 }
 
 }  // namespace
@@ -106,20 +116,24 @@ bool FileCompressor::Visit(Partition& partition, const RocksPartitionLog& log, c
   if (!files.empty() && !files.front().damaged && files.front().max_offset < expired) return false;
   // RocksDB would merge a file of level 0 with the older ones, which it is about to move down.
   const bool has_level0_backlog = std::ranges::count(files, 0, &LogFile::level) > 1;
+  const auto store = log.store().lock();
+  if (store == nullptr) return false;
+  // Only this can make room then, and a log that is being restored has no high watermark yet.
+  const bool is_tight = store->is_tight();
+  if (is_tight) store->HurrySegments();
   // The newest stays longest. Timestamps count since a new replica has old records in new files.
   const TimestampMs due = clock_.WallMs() - *view.config.compression_lag_ms;
   const auto file = std::ranges::find_if(files.rbegin(), files.rend(), [&](const LogFile& one) {
     if (one.level == 0 && has_level0_backlog) return false;
     return !one.is_compressed && !one.damaged && one.file_bytes > kDiskBlockBytes &&
-           one.max_offset >= view.log_start.offset && one.max_offset < view.high_watermark &&
-           std::min(one.written_first, one.newest) <= due && !partition.skipped.contains(one.name);
+           one.max_offset >= view.log_start.offset &&
+           std::min(one.written_first, one.newest) <= due &&
+           !partition.skipped.contains(one.name) &&
+           (is_tight ? !HasOtherLinks(*store, one) : one.max_offset < view.high_watermark);
   });
   if (file == files.rend()) return false;
-  const auto store = log.store().lock();
-  if (store == nullptr || !store->HasRoomFor(static_cast<std::uint64_t>(file->file_bytes)))
-    return false;
   const Status done = Compress(partition, *store, view, *file);
-  Rest();
+  if (!is_tight) Rest();
   if (done || done.error().code == Errc::kWouldBlock) return done.has_value();
   LOG_EVERY_T(WARNING, 60) << "cannot compress a file partition=" << log.topic_partition()
                            << " error=" << done.error().detail;
@@ -130,16 +144,22 @@ bool FileCompressor::Visit(Partition& partition, const RocksPartitionLog& log, c
 
 Status FileCompressor::Compress(Partition& partition, const Store& store, const View& view,
                                 const LogFile& file) {
-  GNEISS_ASSIGN_OR_RETURN(const bool shrinks, WouldShrink(view.family, file));
-  if (!shrinks) {
+  GNEISS_ASSIGN_OR_RETURN(const double ratio, EstimateRatio(view.family, file));
+  if (ratio >= kRatioMax) {
     partition.skipped.insert(file.name);
     return {};
   }
+  const double share_needed = std::min(1.0, 2 * ratio);
+  if (!store.CanStillTake(
+          static_cast<std::uint64_t>(share_needed * static_cast<double>(file.file_bytes))))
+    return Fail(Errc::kWouldBlock, "the disk is full");
+  store.NoteCompression();
   const auto is_awaited = [&view, before = FamilyClaim::Refusals(*view.family)] {
     return FamilyClaim::Refusals(*view.family) != before;
   };
   const auto pace = [&] {
-    if (!is_awaited() && store.health() == StoreHealth::kWritable) Rest();
+    store.NoteCompression();
+    if (!is_awaited() && !store.is_tight() && store.health() == StoreHealth::kWritable) Rest();
   };
   GNEISS_ASSIGN_OR_RETURN(
       const RewriteResult result,

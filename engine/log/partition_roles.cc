@@ -101,6 +101,7 @@ void ReplicaLog::ReplicatedTo(LeaderEpoch as, Offset end) {
     const MutexLock lock(mutex_);
     if (as != role_epoch_ || (follows_ && HasEarlierAppends())) return;
     replicated_to_ = end;
+    replicated_in_ = as;
   }
   TellReplicated();
 }
@@ -276,6 +277,10 @@ Status ReplicaLog::WriteFetched(const records::BatchHeader& header, const Marker
                                 .partition = options_.tp.partition,
                                 .is_fetched = true,
                                 .is_marker = marker.has_value()};
+  // A leader may be waiting for this replica to commit it.
+  const bool is_awaited =
+      follows_ && replicated_in_ == role_epoch_ && header.last_offset() >= replicated_to_;
+  if (!is_awaited) GNEISS_RETURN_IF_ERROR(CheckMayCopy(header));
   GNEISS_ASSIGN_OR_RETURN(const Admission admission, AdmitAppend(bytes, request));
   const TimestampMs now = options_.clock->WallMs();
   Commit commit;

@@ -38,6 +38,15 @@ std::optional<RocksPartitionLog::View> RocksPartitionLog::GetView() const {
   return view;
 }
 
+// A copy arrives uncompressed, and faster than it can be compressed. Recent records pass, so
+// that a mirror keeps up.
+Status RocksPartitionLog::CheckMayCopy(const records::BatchHeader& batch) const {
+  constexpr TimestampMs kRecentMs = 60'000;
+  if (!config_.compression_lag_ms || !place_.store->AwaitsCompression()) return {};
+  if (batch.max_timestamp > options_.clock->WallMs() - kRecentMs) return {};
+  return Fail(Errc::kResourceExhausted, "it waits until storage compression has freed disk space");
+}
+
 void RocksPartitionLog::KeepFrom(Offset offset) {
   const MutexLock lock(mutex_);
   keep_from_ = std::clamp(offset, Offset(0), log_end_);

@@ -114,6 +114,8 @@ class ReplicaLog : public PartitionLog,
   virtual void StartTruncation(const TruncationAim& aim, FetchedDone done) EXCLUDES(mutex_) = 0;
 
   virtual void SweepColdProducers(TimestampMs /*deadline*/, StateFacts&) REQUIRES(mutex_) {}
+  // For a batch that is copied from another log.
+  virtual Status CheckMayCopy(const records::BatchHeader&) const REQUIRES(mutex_) { return {}; }
   virtual void AddLossMarker(Offset /*first_lost*/, StateFacts&) const REQUIRES(mutex_) {}
   virtual void OnWritten(const CommittedBatch&) REQUIRES(mutex_) {}
   virtual void LetGoBelow(Offset /*log_start*/) EXCLUDES(mutex_) {}  // which is durable now
@@ -269,6 +271,7 @@ class ReplicaLog : public PartitionLog,
   WatermarkWatchers end_watchers_;
   std::uint64_t leaderships_ended_ GUARDED_BY(mutex_) = 0;  // since Open
   Offset replicated_to_ GUARDED_BY(mutex_) = kEndless;
+  LeaderEpoch replicated_in_ GUARDED_BY(mutex_) = kNoLeaderEpoch;  // of the last ReplicatedTo
   Offset earlier_appends_end_ GUARDED_BY(mutex_){0};  // the next offset at the last role change
   Offset loaded_end_ GUARDED_BY(mutex_) = kEndless;   // of what is left from an earlier process
   ReplicaWaits waits_ GUARDED_BY(mutex_);

@@ -251,6 +251,7 @@ class RocksPartitionLog final : public ReplicaLog, public Recoverable {
   void SweepColdProducers(TimestampMs deadline, StateFacts& facts) override REQUIRES(mutex_) {
     state_.SweepProducers(deadline, stored_producers(), facts);
   }
+  Status CheckMayCopy(const records::BatchHeader& batch) const override REQUIRES(mutex_);
   void AddLossMarker(Offset first_lost, StateFacts& facts) const override REQUIRES(mutex_);
   void OnWritten(const CommittedBatch& batch) override REQUIRES(mutex_);
   void LetGoBelow(Offset log_start) override EXCLUDES(mutex_);

@@ -12,6 +12,7 @@
 #include "engine/base/rocks_status.h"
 #include "engine/database/flush.h"
 #include "engine/database/partition_reader.h"
+#include "engine/housekeeping/file_rewrite.h"
 #include "engine/rocks/rocks_options.h"
 #include "engine/store/pending_clones.h"
 #include "protocol/records/record_batch.h"
@@ -73,6 +74,11 @@ Status PartitionCopy::TakeSource() {
   const std::shared_ptr<Store> store = log_->store().lock();
   if (source_ == nullptr || store == nullptr) return {};
   GNEISS_ASSIGN_OR_RETURN(whole_, store->TakeSegmentsOver(source_));
+  if (LogFiles source; source.Refresh(source_)) {  // otherwise reading it reports the damage
+    for (const LogFile& file : source.files()) {
+      if (file.is_compressed) compressed_end_ = file.max_offset + 1;
+    }
+  }
   return {};
 }
 
@@ -108,6 +114,7 @@ Result<bool> PartitionCopy::CatchUp() {
     throttle_.Spend(static_cast<std::size_t>(*bytes), progress_.cancelled);
     if (unflushed_ < kFlushBytes) continue;
     GNEISS_RETURN_IF_ERROR(Flush());
+    GNEISS_RETURN_IF_ERROR(CompressAsSource());
     GNEISS_RETURN_IF_ERROR(check_.ReadBack(family_));
   }
   GNEISS_RETURN_IF_ERROR(check_.ReadBack(family_));
@@ -148,6 +155,18 @@ Result<std::int64_t> PartitionCopy::CopyPiece(Offset to) {
 Status PartitionCopy::Flush() {
   unflushed_ = 0;
   return FromRocks(FlushFamily(*family_), "flush " + family_->name());
+}
+
+// So that the copy fits where the source would. A file that RocksDB is moving has its turn next
+// time.
+Status PartitionCopy::CompressAsSource() {
+  if (compressed_end_ == Offset(0)) return {};
+  GNEISS_RETURN_IF_ERROR(files_.Refresh(family_));
+  for (const LogFile& file : files_.files()) {
+    if (file.is_compressed || file.min_offset >= compressed_end_) continue;
+    GNEISS_RETURN_IF_ERROR(RewriteFiles(family_, {&file, 1}, INT64_MAX, {.compresses = true}));
+  }
+  return {};
 }
 
 // The facts as they are now; those that change from now on are noted by the log.

@@ -8,6 +8,7 @@
 #include <memory>
 
 #include "engine/cleaner/throttle.h"
+#include "engine/housekeeping/log_files.h"
 #include "engine/log/rocks_partition_log.h"
 #include "engine/move/copy_check.h"
 #include "engine/move/log_move.h"
@@ -71,6 +72,7 @@ class PartitionCopy {
   Status Write(StateFacts facts, bool sync);
   Status Complete(const LogMove::Held& held);
   Status Flush();
+  Status CompressAsSource();
   Status CheckWanted() const;
 
   const std::shared_ptr<RocksPartitionLog> log_;
@@ -82,6 +84,8 @@ class PartitionCopy {
   Store::WithoutSegments whole_;    // as long as it is copied
   std::shared_ptr<Family> family_;  // of the copy; null with source_
   CopyCheck check_;
+  LogFiles files_;            // of the copy
+  Offset compressed_end_{0};  // of the source's last compressed file
   std::int64_t unflushed_ = 0;
 };
 

@@ -202,7 +202,10 @@ Result<PartitionMover::Outcome> PartitionMover::Advance(Move& move) {
 }
 
 Status PartitionMover::Begin(Move& move) {
-  GNEISS_RETURN_IF_ERROR(stores_.CheckRoom(move.directory, move.log->size_bytes()));
+  // What is compressed stays so.
+  const auto on_disk = static_cast<std::int64_t>(move.log->DiskBytes().value_or(INT64_MAX));
+  GNEISS_RETURN_IF_ERROR(
+      stores_.CheckRoom(move.directory, std::min(move.log->size_bytes(), on_disk)));
   GNEISS_ASSIGN_OR_RETURN(move.target, stores_.FindStoreIn(move.directory));
   const format::Copy copy{.partition = move.log->ref(), .place = move.target.id};
   Store& target = *move.target.place.store;

@@ -100,6 +100,7 @@ void DiskGuard::Look(bool found_full) {
   std::error_code error;  // somebody may have removed it to get at its room
   if (has_reserve_ && !std::filesystem::exists(reserve_, error) && !error) has_reserve_ = false;
   const std::uint64_t enough = Enough(options_.free_bytes_min);
+  is_tight_ = free_bytes < 2 * enough;
   // Without a reserve there is no way to find out but to write.
   if (found_full) found_by_write_ = options_.reserve_bytes != 0;
   const bool lacks_inodes = LacksInodes();
@@ -133,6 +134,14 @@ bool DiskGuard::LacksInodes() const {
 bool DiskGuard::TakeHeadroom(Headroom headroom, std::size_t bytes) {
   MutexLock lock(mutex_);
   return headroom_.Take(headroom, bytes);
+}
+
+void DiskGuard::NoteCompression() {
+  compresses_until_ = std::chrono::steady_clock::now() + std::chrono::seconds(1);
+}
+
+bool DiskGuard::AwaitsCompression() const {
+  return is_tight() && std::chrono::steady_clock::now() < compresses_until_.load();
 }
 
 bool DiskGuard::HasRoomFor(std::uint64_t bytes) const {

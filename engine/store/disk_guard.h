@@ -49,6 +49,11 @@ class DiskGuard {
 
   // Whether appends are refused at present.
   bool low() const { return low_.load(std::memory_order_relaxed); }
+  // Whether the free space is below twice of what ends low().
+  bool is_tight() const { return is_tight_.load(std::memory_order_relaxed); }
+  // Storage compression is at work on this disk. It counts for a second.
+  void NoteCompression();
+  bool AwaitsCompression() const;  // the disk is tight, and that is making room
   // Whether an append is let in although low().
   bool TakeHeadroom(Headroom headroom, std::size_t bytes) EXCLUDES(mutex_);
 
@@ -79,6 +84,8 @@ class DiskGuard {
   bool found_by_write_ = false;  // that the disk is full; the reserve was not made since
   int looks_until_attempt_ = 0;  // to make it
   std::atomic<bool> low_ = false;
+  std::atomic<bool> is_tight_ = false;
+  std::atomic<std::chrono::steady_clock::time_point> compresses_until_{};
   std::atomic<std::size_t> written_ = 0;  // since the last look
 
   Mutex mutex_;

@@ -116,6 +116,12 @@ void SegmentSealer::Wake() {
   wake_.NotifyAll();
 }
 
+void SegmentSealer::Hurry() {
+  MutexLock lock(mutex_);
+  woken_ = hurries_ = true;
+  wake_.NotifyAll();
+}
+
 void SegmentSealer::RequestStop() {
   indexer_.RequestStop();
   MutexLock lock(mutex_);
@@ -170,6 +176,7 @@ void SegmentSealer::Run() {
   using Steady = std::chrono::steady_clock;
   auto next_look = Steady::now() + options_.look_interval;
   while (true) {
+    bool hurries = false;
     {
       MutexLock lock(mutex_);
       const auto until = families_.empty() ? std::chrono::hours(1) : next_look - Steady::now();
@@ -180,10 +187,11 @@ void SegmentSealer::Run() {
       woken_ = Clock::System().Now() - last_recovery_at.load() < pause &&
                !ProcessMemory::Own().IsShort();
       if (woken_) continue;
+      hurries = std::exchange(hurries_, false);
     }
     const Families families = Segmented();
     if (ProcessMemory::Own().IsShort()) MakeRoom(families);
-    SealFull(families);
+    SealFull(families, hurries);
     if (memory_ != nullptr && memory_->over_budget()) FlushFresh(families);
     if (Steady::now() < next_look) continue;
     next_look = Steady::now() + options_.look_interval;
@@ -251,7 +259,7 @@ std::vector<SegmentSealer::Item> SegmentSealer::FullOf(const Families& families)
 
 // The oldest first, until little enough is left. Of one partition never a later one before an
 // earlier one: readers would pass over it, and the next start would drop what it follows on.
-void SegmentSealer::SealFull(const Families& families) {
+void SegmentSealer::SealFull(const Families& families, bool hurries) {
   MutexLock work(work_mutex_);
   Report(FinishTaken());
   struct Full {
@@ -286,7 +294,8 @@ void SegmentSealer::SealFull(const Families& families) {
   for (const auto& [item, made_at, expired] : full) {
     if (IsStopping() || (!failed.empty() && !committer_.health())) return;
     if (failed.contains(item.family)) continue;
-    is_pressed = is_pressed && (bytes > options_.full_bytes_max || directory_->needs_indexing());
+    is_pressed =
+        is_pressed && (hurries || bytes > options_.full_bytes_max || directory_->needs_indexing());
     if (!is_pressed && now - made_at <= options_.full_age_max && !expired) continue;
     const std::shared_ptr<Segment>& segment = item.segments.front();
     bytes -= CostOf(*segment);

@@ -54,6 +54,8 @@ class SegmentSealer {
   void AddRecovered(const std::shared_ptr<Family>& family) EXCLUDES(mutex_);
   // There is a full segment.
   void Wake() EXCLUDES(mutex_);
+  // Has it ingest all full segments now, whatever their age.
+  void Hurry() EXCLUDES(mutex_);
 
   // All that these partitions have is RocksDB's when it returns, and what comes next as well,
   // unless they are busy and not kept back (SegmentList). Their writes wait for a last fsync.
@@ -89,7 +91,7 @@ class SegmentSealer {
   void RemoveFiles(const Families& dropped) EXCLUDES(work_mutex_);
   void MakeRoom(const Families& families) EXCLUDES(work_mutex_);
   static std::vector<Item> FullOf(const Families& families);
-  void SealFull(const Families& families) EXCLUDES(work_mutex_);
+  void SealFull(const Families& families, bool hurries = false) EXCLUDES(work_mutex_);
   void CloseOld(const Families& families);
   void FlushFresh(const Families& families) EXCLUDES(work_mutex_);
   void BringBackQuiet(const Families& families);
@@ -129,6 +131,7 @@ class SegmentSealer {
   CondVar wake_;
   Families families_ GUARDED_BY(mutex_);
   bool woken_ GUARDED_BY(mutex_) = false;
+  bool hurries_ GUARDED_BY(mutex_) = false;
   bool stopping_ GUARDED_BY(mutex_) = false;
   bool is_indexing_ GUARDED_BY(mutex_) = false;
   Worker indexer_{"segment-index", {.idle_max = std::chrono::seconds(10)}};

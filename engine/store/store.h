@@ -75,6 +75,8 @@ class Store {
   void BeginShutdown();
   Status SyncSegments(std::size_t threads);
   Status IngestSegmentsUntil(TimePoint deadline);
+  // Has the full segments ingested soon, so that storage compression gets them.
+  void HurrySegments() const;
   std::size_t CountSegmentedPartitions() const;
 
   // Writes what is queued, takes no more work, ends the threads; then, for a clean shutdown, Sync
@@ -160,6 +162,11 @@ class Store {
   StoreHealth health() const;
   // Whether it is writable, and so many more bytes would not leave its disk low on space.
   bool HasRoomFor(std::uint64_t bytes) const;
+  // As those of DiskGuard.
+  bool CanStillTake(std::uint64_t bytes) const;
+  bool is_tight() const;
+  void NoteCompression() const;
+  bool AwaitsCompression() const;
   // kCorrupt: there is damage that only reopening the store repairs. Blocks.
   Status FindDamage() const;
   // Lists the directory.

@@ -57,6 +57,24 @@ bool Store::HasRoomFor(std::uint64_t bytes) const {
          (options_.disk == nullptr || options_.disk->HasRoomFor(bytes));
 }
 
+bool Store::CanStillTake(std::uint64_t bytes) const {
+  return committer_->health() && (options_.disk == nullptr || options_.disk->CanStillTake(bytes));
+}
+
+bool Store::is_tight() const { return options_.disk != nullptr && options_.disk->is_tight(); }
+
+void Store::HurrySegments() const {
+  if (sealer_ != nullptr) sealer_->Hurry();
+}
+
+void Store::NoteCompression() const {
+  if (options_.disk != nullptr) options_.disk->NoteCompression();
+}
+
+bool Store::AwaitsCompression() const {
+  return options_.disk != nullptr && options_.disk->AwaitsCompression();
+}
+
 StoreStats Store::Stats() const {
   StoreStats stats;
   stats.path = options_.path.string();
