@@ -52,7 +52,7 @@ gneiss_library(gneiss_engine_cold COLD
     housekeeping/housekeepers.cc
     housekeeping/log_files.cc housekeeping/merge_plan.cc housekeeping/partition_housekeeper.cc
     housekeeping/retention_clock.cc housekeeping/retention_plan.cc key_index/key_lookups.cc
-    key_index/rocks_key_index.cc log/earlier_epochs.cc log/in_doubt.cc
+    key_index/rocks_key_index.cc log/earlier_epochs.cc log/inherited_producers.cc log/in_doubt.cc
     log/state_rebuild.cc log/partition_truncation.cc
     log/partition_upkeep.cc log/time_lookup.cc log/truncation.cc
     metadata/move_table.cc metadata/placement_table.cc metadata/rocks_metadata_log.cc
@@ -74,6 +74,7 @@ gneiss_library(gneiss_engine_cold COLD
     tier/bucket_restore.cc tier/catalog_writer.cc tier/directory_store.cc tier/download_cache.cc
     tier/object_format.cc tier/partition_bucket.cc tier/partition_uploader.cc tier/remote_reader.cc
     tier/tier_scheduler.cc tier/tiered_partition.cc tier/upload_backlog.cc
+    tier/unstable_objects.cc
     tier/backup_download.cc tier/broker_reports.cc tier/deletion_notes.cc tier/manifest_check.cc
     tier/partition_requests.cc tier/partition_tasks.cc tier/pending_producers.cc
     verify/verification.cc housekeeping/file_compressor.cc segment/journal_replay.cc
@@ -154,7 +155,7 @@ gneiss_test(engine_cut_test SLOW
 gneiss_test(engine_tier_test
   SOURCES tier/adoption_test.cc tier/bucket_owner_test.cc tier/bucket_restore_test.cc
           tier/download_cache_test.cc tier/remote_reader_test.cc tier/tiered_partition_test.cc
-          tier/partition_requests_test.cc
+          tier/partition_requests_test.cc tier/undo_test.cc
   DEPS gneiss_engine_testing)
 
 gneiss_test(engine_read_test SOURCES database/direct_reader_test.cc DEPS gneiss_engine_testing)

@@ -11,7 +11,7 @@ enum class BackupAction : std::int8_t {
   kUpload = 1,
   kVerify = 2,
   kVerifyAllBytes = 3,
-  kPrepareDeletion = 4,  // uploads, and saves the group offsets
+  kPrepareDeletion = 4,  // refuses appends, uploads, and saves the group offsets
   kPlanUndoDeleted = 5,
   kPlanUndoExpired = 6,
   kPlanUndoReplaced = 7,
@@ -19,6 +19,7 @@ enum class BackupAction : std::int8_t {
   kUndoStatus = 9,  // as kStatus, with the gaps of the import
   kTakeBack = 10,
   kForceTakeBack = 11,
+  kCancelDeletion = 12,
 };
 
 }  // namespace gneiss::protocol

@@ -107,7 +107,8 @@ struct PartitionBackup {
   bool is_importing = false;           // until the high watermark has reached import_end
   Offset import_end = kNoOffset;
   std::vector<BackupRange> import_gaps{};
-  std::string problem{};  // a sentence for an operator
+  std::string problem{};               // a sentence for an operator
+  std::int32_t open_transactions = 0;  // at the topic's deletion; an undo aborts them
 };
 
 // How much of each object a check reads.
@@ -137,12 +138,14 @@ struct DeletionNote {
   // The partitions of __consumer_offsets whose groups it has, and how many there are.
   std::set<std::int32_t> coordinators{};
   std::int32_t coordinator_count = 0;
-  std::map<PartitionId, Offset> log_ends{};  // stable ones, of the partitions that it leads
+  std::map<PartitionId, Offset> log_ends{};  // of the partitions that it leads
   std::vector<GroupOffset> offsets{};
   bool operator==(const DeletionNote&) const = default;
 };
 Status WriteDeletionNote(ObjectStore& store, const std::string& name, const RemoteTopicId& topic,
                          BrokerId writer, const DeletionNote& note);
+Status RemoveDeletionNote(ObjectStore& store, const std::string& name, const RemoteTopicId& topic,
+                          BrokerId writer);
 // Those of all brokers as one. Nothing if none is intact.
 Result<std::optional<DeletionNote>> ReadDeletionNotes(ObjectStore& store, const std::string& name,
                                                       const RemoteTopicId& topic);
@@ -167,7 +170,9 @@ class BucketRestore {
   bool has_lost_catalog() const { return has_lost_catalog_; }  // so this is its copy
 
   // Completes entries that have `tp`, `topic` and `use`. Writes nothing.
-  void Inspect(std::span<PartitionBackup> partitions, CheckDepth depth) const;
+  // `for_undo` includes what was not stable yet when the topic was deleted.
+  void Inspect(std::span<PartitionBackup> partitions, CheckDepth depth,
+               bool for_undo = false) const;
 
   // Whether a broker of the owner runs. Unless all have stopped cleanly or long ago, this watches
   // their reports for three intervals.
@@ -179,7 +184,8 @@ class BucketRestore {
     std::shared_ptr<PartitionLog> log;
     PartitionBackup backup;  // as for Inspect
     bool includes_expired = false;
-    LeaderEpoch leader_epoch{0};  // in which it leads afterwards, above all that it has had
+    bool skips_lost_objects = true;  // false: they are an error
+    LeaderEpoch leader_epoch{0};     // in which it leads afterwards, above all that it has had
   };
   // A log that has all of the bucket's records keeps its own. Lost objects become gaps. The logs
   // are fsynced.
@@ -191,7 +197,7 @@ class BucketRestore {
   // Runs `work(index)` on many threads, and logs the progress.
   void ForEach(std::size_t count, const char* activity,
                const std::function<void(std::size_t)>& work) const;
-  Status InspectOne(PartitionBackup& backup, CheckDepth depth) const;
+  Status InspectOne(PartitionBackup& backup, CheckDepth depth, bool for_undo) const;
   Status RestoreOne(Partition& partition) const;
 
   std::shared_ptr<ObjectStore> store_;

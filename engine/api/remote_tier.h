@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "engine/api/bucket.h"
+#include "protocol/base/clock.h"
 
 namespace gneiss::engine {
 
@@ -60,12 +61,23 @@ struct BackupRequest {
   std::set<std::string> topics{};  // empty: all
   // Of kUpload. Unless it is empty, only the transactions of these producers have to be uploaded.
   std::set<ProducerId> producers{};
+  // Of any other kUpload: what it does about the records behind an open transaction.
+  enum class Unstable : std::uint8_t {
+    kSkipped,
+    kAwaited,  // it fails unless the transaction ends soon
+    kUploaded  // for an undo, which aborts the transaction. REQUIRES: RefuseAppendsUntil
+  };
+  Unstable unstable = Unstable::kSkipped;
 };
 struct BackupProgress {
   std::size_t done = 0;
   std::size_t total = 0;
   std::uint64_t bytes = 0;
 };
+
+// Before a topic is deleted: until `end` the log refuses new batches, except for markers, with
+// kNotLeader. That outlasts a change of role. Nothing ends it now.
+void RefuseAppendsUntil(PartitionLog& log, std::optional<TimePoint> end);
 
 // How a replica uses the bucket. May change at any time.
 struct ReplicaPolicy {
@@ -75,6 +87,7 @@ struct ReplicaPolicy {
   bool has_group_offsets = false;
   bool has_old_peers = false;  // brokers of 0.4.0, which know only the first manifest format
   std::shared_ptr<const UndoSource> source = nullptr;
+  std::string delay_target{};  // of a delay topic
 };
 
 // What a RemoteTier needs from its broker. Threads: any of the tier's.
@@ -106,6 +119,8 @@ class TierHost {
                                                   const CatalogTopic& topic) const = 0;
   // Has all brokers upload what these transactional producers have written. Blocks.
   virtual Status UploadTransactions(const std::set<ProducerId>& producers) = 0;
+  // Likewise all records that a topic has now, if it is in the bucket.
+  virtual Status UploadTopic(const std::string& topic) = 0;
 };
 
 // RemoteTier is the tiered storage and the backup of a broker (docs/tiered-storage.md). Destroy it

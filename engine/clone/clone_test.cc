@@ -158,19 +158,23 @@ TEST_F(CloneTest, StartsWhereItsSourceDoes) {
   EXPECT_EQ(AppendAndWait(*empty, BatchOf({"x"}))->base_offset, Offset(3));
 }
 
-TEST_F(CloneTest, KnowsProducersAsTheyWereThere) {
+TEST_F(CloneTest, ProducersOfTheSourceStartAtSequenceZero) {
+  constexpr std::int64_t kRandomId = (std::int64_t{3} << 61) + 7;
   for (int i = 0; i < 4; ++i) Append({std::to_string(i)}, {.producer_id = 7, .sequence = i});
-  Append({"late"}, {.producer_id = 8});
-  const auto whole = Clone();
-  EXPECT_TRUE(AppendAndWait(*whole, BatchOf({"3"}, {.producer_id = 7, .sequence = 3}))->duplicate);
-  EXPECT_TRUE(AppendAndWait(*whole, BatchOf({"4"}, {.producer_id = 7, .sequence = 4})));
-  const auto early = Clone(AtOffset(2));
-  EXPECT_TRUE(AppendAndWait(*early, BatchOf({"1"}, {.producer_id = 7, .sequence = 1}))->duplicate);
-  const auto next = AppendAndWait(*early, BatchOf({"2"}, {.producer_id = 7, .sequence = 2}));
-  ASSERT_TRUE(next) << next.error().detail;
-  EXPECT_FALSE(next->duplicate);
-  EXPECT_EQ(next->base_offset, Offset(2));
-  EXPECT_FALSE(AppendAndWait(*early, BatchOf({"late"}, {.producer_id = 8}))->duplicate);
+  Append({"random"}, {.producer_id = kRandomId});
+  const auto clone = Clone();
+  // Followers and a repair derive the producers from these.
+  const ReadView served = clone->Read(Offset(0), {1 << 20, Offset(5)}).value();
+  for (const SharedBytes& bytes : served.batches) {
+    const auto batch = records::RecordBatchView::Parse(bytes.view()).value();
+    EXPECT_TRUE(batch.VerifyCrc());
+    EXPECT_NE(batch.header().producer_id, ProducerId(7));
+    EXPECT_NE(batch.header().producer_id, ProducerId(kRandomId));
+  }
+  EXPECT_EQ(AppendAndWait(*clone, BatchOf({"a"}, {.producer_id = 7}))->base_offset, Offset(5));
+  EXPECT_EQ(AppendAndWait(*clone, BatchOf({"b"}, {.producer_id = kRandomId}))->base_offset,
+            Offset(6));
+  EXPECT_TRUE(AppendAndWait(*clone, BatchOf({"a"}, {.producer_id = 7}))->duplicate);
 }
 
 TEST_F(CloneTest, KnowsLeaderEpochsUpToItsEnd) {

@@ -67,6 +67,7 @@ struct Source {
   Offset last_stable;
   Offset transactions_end;  // no transaction that is known of has anything at or above it
   std::vector<std::pair<Offset, Offset>> aborted;  // last and first offset, ascending
+  ProducerId producers_end{0};                     // above each producer id that the state has
 };
 
 Status TakeFact(const format::FactKey& key, std::string_view value, Source& source) {
@@ -78,6 +79,9 @@ Status TakeFact(const format::FactKey& key, std::string_view value, Source& sour
     }
     case FactKind::kProducer: {
       GNEISS_ASSIGN_OR_RETURN(const format::ProducerFact fact, format::DecodeProducer(value));
+      GNEISS_ASSIGN_OR_RETURN(const ProducerId id, format::DecodeProducerKey(key.rest));
+      const ProducerId next(std::min(id.value(), std::numeric_limits<std::int64_t>::max() - 1) + 1);
+      source.producers_end = std::max(source.producers_end, next);
       if (fact.txn_first_offset != kNoOffset) {
         source.last_stable = std::min(source.last_stable, fact.txn_first_offset);
       }
@@ -94,13 +98,17 @@ Status TakeFact(const format::FactKey& key, std::string_view value, Source& sour
       source.aborted.emplace_back(aborted.last_offset, aborted.first_offset);
       return {};
     }
+    case FactKind::kEarlierEpochs: {
+      GNEISS_ASSIGN_OR_RETURN(const ProducerId from, format::DecodeEarlierEpochsKey(key.rest));
+      source.producers_end = std::max(source.producers_end, from);
+      return {};
+    }
     case FactKind::kCheckpoint:
     case FactKind::kLeaderEpoch:
     case FactKind::kFirstDirty:
     case FactKind::kSegmented:
     case FactKind::kCut:
     case FactKind::kProducersAt:
-    case FactKind::kEarlierEpochs:
     case FactKind::kHole:
     case FactKind::kEvents:
       return {};
@@ -192,21 +200,9 @@ Result<std::optional<format::BatchKey>> LastKeyBelow(const Moment& moment, const
   return last < from ? std::nullopt : std::optional(format::EncodeBatchKey(last));
 }
 
-// A producer as it would be had the log ended at `end`: its newest batches may be cut off. Of one
-// that has none left nothing is known any more, as of one that has not written for a day.
-std::optional<std::string> ProducerAt(const std::string& value, Offset end, bool whole) {
-  if (whole) return value;
-  Result<format::ProducerFact> fact = format::DecodeProducer(value);
-  if (!fact) return std::nullopt;
-  std::erase_if(fact->batches, [&](const auto& batch) { return batch.last_offset >= end; });
-  if (fact->batches.empty()) return std::nullopt;
-  fact->txn_first_offset = kNoOffset;
-  return format::EncodeProducer(*fact);
-}
-
 // The fact as the clone has it; nothing: it does not.
 Result<std::optional<std::string>> FactAt(const format::FactKey& key, const std::string& value,
-                                          Offset end, bool whole) {
+                                          Offset end) {
   switch (key.kind) {
     case FactKind::kLogStart:
       return value;
@@ -217,9 +213,8 @@ Result<std::optional<std::string>> FactAt(const format::FactKey& key, const std:
     case FactKind::kTier:
     case FactKind::kEvents:
     case FactKind::kProducersAt:  // the clone has no other copies
+    case FactKind::kProducer:     // see inherited_producers.h
       return std::nullopt;
-    case FactKind::kProducer:
-      return ProducerAt(value, end, whole);
     case FactKind::kLeaderEpoch: {
       GNEISS_ASSIGN_OR_RETURN(const auto start, format::DecodeEpochStart(key.rest, value));
       return start.start_offset < end ? std::optional(value) : std::nullopt;
@@ -246,10 +241,20 @@ Result<std::vector<format::StateFact>> FactsOfClone(const Source& source, Offset
                                                     const format::PartitionRef& target) {
   std::vector<format::StateFact> facts;
   const std::string prefix = format::PartitionPrefix(target);
+  // The files are shared, so their batches get the inherited producer ids when they are read.
+  const bool renames = source.producers_end > ProducerId(0) && end > source.log_start;
+  if (renames) {
+    facts.push_back(
+        {format::EarlierEpochsKey(target, source.producers_end),
+         format::EncodeEarlierEpochs({.end = end, .producers_from = source.producers_end})});
+    facts.push_back({format::LeaderEpochKey(target, LeaderEpoch(0)),
+                     format::EncodeEpochStart(source.log_start)});
+  }
   for (const Source::Fact& fact : source.facts) {
     GNEISS_ASSIGN_OR_RETURN(const format::FactKey key, format::DecodeFactKey(fact.key));
-    GNEISS_ASSIGN_OR_RETURN(std::optional<std::string> value,
-                            FactAt(key, fact.value, end, end == source.end));
+    if (renames && (key.kind == FactKind::kLeaderEpoch || key.kind == FactKind::kEarlierEpochs))
+      continue;
+    GNEISS_ASSIGN_OR_RETURN(std::optional<std::string> value, FactAt(key, fact.value, end));
     if (value) facts.push_back({prefix + fact.key.substr(prefix.size()), std::move(value)});
   }
   return facts;

@@ -7,9 +7,9 @@
 
 namespace gneiss::engine {
 
-// The producer id under which a batch at `offset` is served. One from before the broker joined a
-// cluster, which may have given it to another producer, gets 2^62 added. No controller allocates
-// such an id, so no replica of any kind or version confuses the two producers.
+// The producer id under which a batch at `offset` is served. It is the InheritedProducerId
+// for one that a clone has from its source, and for one from before the broker joined a cluster,
+// which may have given it to another producer.
 ProducerId ServedProducerId(const format::EarlierEpochs& earlier, ProducerId id, Offset offset);
 
 // Replaces the batches below `earlier.end` by copies with leader epoch 0 and that producer id. What

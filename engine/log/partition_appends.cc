@@ -75,11 +75,22 @@ std::optional<Result<AppendResult>> ReplicaLog::TryAppend(records::ValidatedBatc
                                           .sync = terms.sync,
                                           .records = batch.records.text()});
   if (!admission) return std::unexpected(std::move(admission.error()));
+  const bool is_refused =
+      refuses_appends_until_ && !*marker && options_.clock->Now() < *refuses_appends_until_;
   if (batch.header.has_producer_id()) {
     const auto verdict = CheckProducer(batch.header, *marker, terms);
-    if (!verdict || *verdict) Withdraw(*admission);
-    if (!verdict) return std::unexpected(verdict.error());
-    if (*verdict) return AnswerDuplicate(**verdict, terms.acks, done);
+    if (verdict && *verdict) {
+      Withdraw(*admission);
+      return AnswerDuplicate(**verdict, terms.acks, done);
+    }
+    if (!verdict && !is_refused) {
+      Withdraw(*admission);
+      return std::unexpected(verdict.error());
+    }
+  }
+  if (is_refused) {
+    Withdraw(*admission);
+    return Fail(Errc::kNotLeader, "the topic is being deleted");
   }
   // After the producer's check, or a retry would conflict with itself.
   if (config_.key_use != KeyUse::kLookups) {
@@ -95,6 +106,11 @@ std::optional<Result<AppendResult>> ReplicaLog::TryAppend(records::ValidatedBatc
   commit.append = Commit::Append{shared_from_this(), committed, std::move(done)};
   Submit(std::move(commit));
   return std::nullopt;
+}
+
+void ReplicaLog::RefuseAppendsUntil(std::optional<TimePoint> end) {
+  const MutexLock lock(mutex_);
+  refuses_appends_until_ = end;
 }
 
 Result<Admission> ReplicaLog::AdmitAppend(std::size_t bytes, const HeadroomRequest& request) {

@@ -7,6 +7,7 @@
 
 #include "engine/api/await_log.h"
 #include "engine/api/log_gaps.h"
+#include "engine/api/remote_tier.h"
 #include "engine/format/lost_records.h"
 #include "engine/log/rocks_partition_log.h"
 #include "engine/state/read_fact.h"
@@ -26,6 +27,10 @@ ReadView ViewOfLost(Offset from, Offset end, LeaderEpoch epoch) {
   lost.batches.push_back(SharedBytes::CopyOf(BatchOfLost(from, end, epoch).bytes()));
   lost.aborted.emplace();
   return lost;
+}
+
+void RefuseAppendsUntil(PartitionLog& log, std::optional<TimePoint> end) {
+  dynamic_cast<ReplicaLog&>(log).RefuseAppendsUntil(end);
 }
 
 void RocksPartitionLog::SetRemoteLog(std::shared_ptr<RemoteLog> remote) {

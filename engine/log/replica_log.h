@@ -78,6 +78,8 @@ class ReplicaLog : public PartitionLog,
   ReadFailures& read_failures() const { return read_failures_; }
   // What was written before the broker joined its cluster; ends at 0 if nothing was.
   format::EarlierEpochs earlier_epochs() const EXCLUDES(mutex_);
+  // As RefuseAppendsUntil in remote_tier.h.
+  void RefuseAppendsUntil(std::optional<TimePoint> end) EXCLUDES(mutex_);
 
   struct Move {
     Offset from;  // where the log start was when this was decided
@@ -280,6 +282,7 @@ class ReplicaLog : public PartitionLog,
   std::vector<PendingDuplicate> duplicates_ GUARDED_BY(mutex_);
   PendingTransactions pending_transactions_ GUARDED_BY(mutex_);
   std::int64_t unsynced_records_ GUARDED_BY(mutex_) = 0;
+  std::optional<TimePoint> refuses_appends_until_ GUARDED_BY(mutex_);
   TimestampMs producers_checked_ GUARDED_BY(mutex_) = 0;  // when idle ones were last looked for
   std::size_t producers_left_ GUARDED_BY(mutex_) = 0;     // by that check
   std::optional<format::Cut> pending_cut_ GUARDED_BY(mutex_);  // a truncation that is being written

@@ -7,6 +7,7 @@
 #include "engine/api/log_gaps.h"
 #include "engine/log/truncation.h"
 #include "engine/tier/backup_download.h"
+#include "protocol/base/backoff.h"
 #include "protocol/records/record_batch.h"
 
 namespace gneiss::engine::tier {
@@ -35,6 +36,23 @@ bool ResumesDownload(const RocksPartitionLog& log, const Manifest& manifest, Off
   return end >= from && end == log.offsets().log_end && end < manifest.end() &&
          (end == view.local.log_start ||
           (!view.config.cleanup_compact && AgreeBefore(log, manifest, end)));
+}
+
+// Waits for as long as storage compression frees space. It begins once a segment is full or quiet.
+Result<bool> StepWhenThereIsRoom(BackupDownload& download, const RocksPartitionLog& log,
+                                 const PartitionBucket& bucket) {
+  constexpr std::chrono::seconds kPatience{60};
+  TimePoint deadline = Clock::System().Now() + kPatience;
+  for (Backoff backoff(std::chrono::milliseconds(50), std::chrono::milliseconds(500));;) {
+    Result<bool> stepped = download.Step();
+    if (stepped || !log.GetTierView().config.compression_lag_ms ||
+        (stepped.error().code != Errc::kDiskFull &&
+         stepped.error().code != Errc::kResourceExhausted))
+      return stepped;
+    if (const auto store = log.store().lock(); store != nullptr && store->AwaitsCompression())
+      deadline = Clock::System().Now() + kPatience;
+    if (bucket.is_interrupted() || !backoff.Sleep(deadline)) return stepped;
+  }
 }
 
 }  // namespace
@@ -84,10 +102,12 @@ Status Adopt(const std::shared_ptr<RocksPartitionLog>& log, const PartitionBucke
 }
 
 Status CatchUpToLead(const std::shared_ptr<RocksPartitionLog>& log, const PartitionBucket& bucket,
-                     LeaderEpoch as, std::vector<BackupRange>& gaps, bool includes_expired) {
+                     LeaderEpoch as, std::vector<BackupRange>& gaps,
+                     const CatchUpOptions& options) {
   const Manifest& manifest = *bucket.manifest();
   BackupDownload::Plan plan{manifest.objects, {manifest.log_start, manifest.end()}, as};
-  if (includes_expired && manifest.is_backup) {
+  if (options.refuses_gaps) plan.refuses_gaps_from = manifest.log_start;
+  if (options.includes_expired && manifest.is_backup) {
     plan.objects = manifest.History(false);
     if (!plan.objects.empty()) plan.range.begin = plan.objects.front().begin;
   }
@@ -103,7 +123,7 @@ Status CatchUpToLead(const std::shared_ptr<RocksPartitionLog>& log, const Partit
   }
   BackupDownload download(*log, bucket, std::move(plan), gaps);
   for (bool has_more = true; has_more;) {
-    GNEISS_ASSIGN_OR_RETURN(has_more, download.Step());
+    GNEISS_ASSIGN_OR_RETURN(has_more, StepWhenThereIsRoom(download, *log, bucket));
   }
   log->ReplicatedTo(as, std::max(manifest.end(), log->GetTierView().local.high_watermark));
   return sync();

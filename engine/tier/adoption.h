@@ -23,8 +23,13 @@ Status Adopt(const std::shared_ptr<RocksPartitionLog>& log, const PartitionBucke
 // For a log that is to lead in `as`: adopts the tier or downloads the backup, unless it covers
 // them. Then it ends the transactions that they leave open, as those had ended, and fsyncs.
 // Adds to `gaps` what it could not download.
+struct CatchUpOptions {
+  bool includes_expired = false;
+  bool refuses_gaps = false;
+};
 Status CatchUpToLead(const std::shared_ptr<RocksPartitionLog>& log, const PartitionBucket& bucket,
-                     LeaderEpoch as, std::vector<BackupRange>& gaps, bool includes_expired = false);
+                     LeaderEpoch as, std::vector<BackupRange>& gaps,
+                     const CatchUpOptions& options = {});
 
 // Likewise for one object of another topic, whose `bucket` that is. Returns whether more follow.
 Result<bool> ImportStep(const std::shared_ptr<RocksPartitionLog>& log,

@@ -2,17 +2,19 @@
 #include "engine/tier/backup_download.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 
 #include "engine/api/log_gaps.h"
 #include "engine/api/producer_list.h"
+#include "engine/log/inherited_producers.h"
 #include "protocol/records/control_record.h"
 #include "protocol/records/record_batch.h"
 
 namespace gneiss::engine::tier {
 namespace {
 
-SharedBytes RestampedBatch(std::string batch, Offset base_offset, LeaderEpoch epoch) {
+SharedBytes PlacedMarker(std::string batch, Offset base_offset, LeaderEpoch epoch) {
   records::StampedHeader header(AsBytes(batch));
   header.SetBaseOffset(base_offset);
   header.SetLeaderEpoch(epoch);
@@ -50,24 +52,33 @@ Status BackupDownload::AppendBlock(const ObjectTail::Block& block,
   GNEISS_RETURN_IF_ERROR(SkipTo(std::min({block.begin, first.base_offset, end})));
   const Offset from = log_end();
   Offset next = from;
+  std::set<ProducerId> unrenamed;  // 0.5.0 has begun the import within their transactions
+  if (plan_.is_import) {
+    for (const ActiveProducer& producer : OpenTransactions())
+      unrenamed.insert(producer.producer_id);
+  }
   for (SharedBytes& batch : std::exchange(batches, {})) {
-    GNEISS_ASSIGN_OR_RETURN(const auto header, records::BatchHeader::Parse(batch.view()));
+    GNEISS_ASSIGN_OR_RETURN(const auto view, records::RecordBatchView::Parse(batch.view()));
+    const records::BatchHeader& header = view.header();
     if (header.next_offset() <= from || header.base_offset >= end) continue;
     next = header.next_offset();
     if (IsGapBatch(header) && header.base_offset < from) {  // another replica has uploaded it
       batches.push_back(ViewOfLost(from, next, EpochOfGap(next - 1)).batches.front());
       continue;
     }
-    batches.push_back(plan_.sets_epochs
-                          ? RestampedBatch(std::string(batch.text()), header.base_offset, plan_.as)
-                          : std::move(batch));
+    if (plan_.is_import) {
+      const ProducerId id = header.producer_id;
+      const bool keeps_id = header.is_control() ? unrenamed.erase(id) > 0 : unrenamed.contains(id);
+      batch = RestampedBatch(view, plan_.as, keeps_id ? id : InheritedProducerId(id));
+    }
+    batches.push_back(std::move(batch));
   }
   if (next < end) batches.push_back(ViewOfLost(next, end, plan_.as).batches.front());  // compacted
   return log_.AppendRecovered(plan_.as, std::move(batches));
 }
 
 LeaderEpoch BackupDownload::EpochOfGap(Offset offset) const {
-  if (plan_.sets_epochs) return plan_.as;
+  if (plan_.is_import) return plan_.as;
   const Manifest& manifest = *bucket_.manifest();
   const LeaderEpoch stored =
       offset < manifest.log_start ? kNoLeaderEpoch : manifest.EpochAt(offset);
@@ -77,6 +88,9 @@ LeaderEpoch BackupDownload::EpochOfGap(Offset offset) const {
 Status BackupDownload::SkipTo(Offset end) {
   const Offset begin = log_end();
   if (begin >= end) return {};
+  if (end > plan_.refuses_gaps_from)
+    return Fail(Errc::kCorrupt, "the bucket lacks the offsets " + std::to_string(begin.value()) +
+                                    "-" + std::to_string(end.value() - 1));
   AddGap(gaps_, {begin, end});
   GNEISS_RETURN_IF_ERROR(EndTransactions(begin, end));
   while (log_end() < end) {
@@ -86,22 +100,28 @@ Status BackupDownload::SkipTo(Offset end) {
   return {};
 }
 
+std::vector<ActiveProducer> BackupDownload::OpenTransactions() const {
+  std::vector<ActiveProducer> open = CachedProducers(log_);
+  std::erase_if(open, [](const auto& one) { return one.current_txn_start_offset == kNoOffset; });
+  return open;
+}
+
 // All had ended before their upload, and the object with their last records lists those that were
 // aborted. In a gap these come first, as it has room for the markers that it has lost. Without a
 // marker there, the producer's next one would decide.
 Status BackupDownload::EndTransactions(Offset at, std::optional<Offset> gap_end) {
-  std::vector<ActiveProducer> open = CachedProducers(log_);
-  std::erase_if(open, [at](const ActiveProducer& one) {
-    return one.current_txn_start_offset == kNoOffset || one.current_txn_start_offset >= at;
-  });
+  std::vector<ActiveProducer> open = OpenTransactions();
+  std::erase_if(open, [at](const auto& one) { return one.current_txn_start_offset >= at; });
   if (open.empty()) return {};
   const auto above = std::ranges::lower_bound(plan_.objects, at, {}, &RemoteObject::begin);
   GNEISS_ASSIGN_OR_RETURN(const auto tail, bucket_.ReadLastTail({plan_.objects.begin(), above}));
   const auto aborted_at = [&](const ActiveProducer& producer) {
     if (!tail) return at;
     for (const AbortedTransaction& txn : tail->aborted) {
-      if (txn.producer_id == producer.producer_id && txn.first_offset < at && txn.last_offset >= at)
-        return txn.last_offset;
+      const bool is_own =
+          txn.producer_id == producer.producer_id ||
+          (plan_.is_import && InheritedProducerId(txn.producer_id) == producer.producer_id);
+      if (is_own && txn.first_offset < at && txn.last_offset >= at) return txn.last_offset;
     }
     return kNoOffset;
   };
@@ -116,8 +136,7 @@ Status BackupDownload::EndTransactions(Offset at, std::optional<Offset> gap_end)
         {.type = commits ? records::ControlType::kCommit : records::ControlType::kAbort,
          .coordinator_epoch = std::max(0, producer.coordinator_epoch)},
         producer.producer_id, producer.producer_epoch, Clock::System().WallMs());
-    markers.push_back(
-        RestampedBatch(std::move(batch), next, gap_end ? EpochOfGap(next) : plan_.as));
+    markers.push_back(PlacedMarker(std::move(batch), next, gap_end ? EpochOfGap(next) : plan_.as));
     ++next;
   }
   return log_.AppendRecovered(plan_.as, std::move(markers));

@@ -17,8 +17,10 @@ class BackupDownload {
   struct Plan {
     std::vector<RemoteObject> objects;  // by offset
     BackupRange range;
-    LeaderEpoch as;            // in which the log follows
-    bool sets_epochs = false;  // of all batches, to `as`
+    LeaderEpoch as;  // in which the log follows
+    // The log has another topic id: all batches get the epoch `as`, and inherited producer ids.
+    bool is_import = false;
+    Offset refuses_gaps_from{INT64_MAX};  // kCorrupt
   };
   BackupDownload(RocksPartitionLog& log, const PartitionBucket& bucket, Plan plan,
                  std::vector<BackupRange>& gaps)
@@ -30,6 +32,7 @@ class BackupDownload {
  private:
   Offset log_end() const { return log_.GetTierView().local.log_end; }
   LeaderEpoch EpochOfGap(Offset offset) const;
+  std::vector<ActiveProducer> OpenTransactions() const;
   Status AppendBlock(const ObjectTail::Block& block, std::vector<SharedBytes> batches);
   Status SkipTo(Offset end);
   Status EndTransactions(Offset at, std::optional<Offset> gap_end);

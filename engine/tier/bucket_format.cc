@@ -368,7 +368,8 @@ std::string ManifestKey(const std::string& partition_prefix) {
 std::string ObjectKey(const std::string& partition_prefix, const RemoteObject& object) {
   std::string begin = std::to_string(object.begin.value());
   begin.insert(0, kKeyOffsetDigits - begin.size(), '0');
-  return partition_prefix + begin + "-" + object.nonce.ToString() + ".sst";
+  return partition_prefix + begin + "-" + object.nonce.ToString() + ".sst" +
+         (object.is_unstable ? kUnstableSuffix : "");
 }
 
 std::optional<RemoteObject> ParseObjectKey(const std::string& partition_prefix,

@@ -36,6 +36,7 @@ struct RemoteObject {
   TimestampMs begun_at = kNoTimestamp;  // the upload of the first object that it has replaced
   TimestampMs uploaded_at = kNoTimestamp;
   ObjectState state = ObjectState::kIntact;
+  bool is_unstable = false;  // see unstable_objects.h; no stored manifest has such an object
   bool operator==(const RemoteObject&) const = default;
 
   // Stands for records whose objects are unknown.
@@ -107,12 +108,13 @@ inline constexpr char kCatalogKey[] = "catalog";
 inline constexpr char kCatalogCopyKey[] = "catalog.copy";
 // After an object's key, so that a manifest that is rebuilt leaves another owner's records out.
 inline constexpr char kReplacedSuffix[] = ".replaced";
+inline constexpr char kUnstableSuffix[] = ".unstable";
 inline constexpr char kReportsPrefix[] = "brokers/";
 std::string TopicPrefix(std::string_view name, const RemoteTopicId& topic);
 std::string PartitionPrefix(const TopicPartition& tp, const RemoteTopicId& topic);
 std::string ManifestKey(const std::string& partition_prefix);
 std::string ObjectKey(const std::string& partition_prefix, const RemoteObject& object);
-// With the begin and nonce of that key.
+// With the begin and nonce of that key. Nothing for an unstable object.
 std::optional<RemoteObject> ParseObjectKey(const std::string& partition_prefix,
                                            std::string_view key);
 

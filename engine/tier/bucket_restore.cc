@@ -12,6 +12,7 @@
 #include "engine/tier/manifest_check.h"
 #include "engine/tier/metered_store.h"
 #include "engine/tier/retrying_store.h"
+#include "engine/tier/unstable_objects.h"
 #include "protocol/base/backoff.h"
 #include "protocol/base/worker.h"
 
@@ -31,7 +32,9 @@ Status RetryRestoreStep(const std::function<Status()>& step) {
     } catch (const std::bad_alloc&) {  // as any other failure
     }
     const int cause = done ? 0 : done.error().os_error;  // the store has retried those two
-    if (done || attempt == kAttempts || cause == EAGAIN || cause == ENOTCONN) return done;
+    if (done || attempt == kAttempts || cause == EAGAIN || cause == ENOTCONN ||
+        done.error().code == Errc::kDiskFull)
+      return done;
     backoff.Sleep();
   }
 }
@@ -46,6 +49,29 @@ Status LoadForRestore(tier::PartitionBucket& bucket, PartitionBackup& backup) {
         "its manifest is lost, so its first and last offsets are those of the objects that are "
         "left";
   return {};
+}
+
+Status CheckNothingIsLost(const tier::Manifest& manifest) {
+  const auto lost = std::ranges::find_if(manifest.objects, &tier::RemoteObject::is_lost);
+  if (lost == manifest.objects.end()) return {};
+  return Fail(Errc::kCorrupt, "the bucket lacks the offsets " +
+                                  std::to_string(lost->begin.value()) + "-" +
+                                  std::to_string(lost->end.value() - 1));
+}
+
+// The bucket may get these records back, and the log never will. So they must not be uploaded
+// again, and a compacted log, which is uploaded whole, must not replace its backup.
+Status NoteGaps(tier::PartitionBucket& bucket, const std::vector<BackupRange>& gaps,
+                bool is_compacted) {
+  tier::Manifest next = *bucket.manifest();
+  for (tier::RemoteObject& object : next.objects) {
+    const auto overlaps = [&object](const BackupRange& gap) {
+      return gap.begin < object.end && object.begin < gap.end;
+    };
+    if (std::ranges::any_of(gaps, overlaps)) object.state = tier::ObjectState::kSkipped;
+  }
+  next.is_diverged = is_compacted;
+  return bucket.Commit(std::move(next));
 }
 
 }  // namespace
@@ -88,17 +114,22 @@ void BucketRestore::ForEach(std::size_t count, const char* activity,
   }
 }
 
-void BucketRestore::Inspect(std::span<PartitionBackup> partitions, CheckDepth depth) const {
+void BucketRestore::Inspect(std::span<PartitionBackup> partitions, CheckDepth depth,
+                            bool for_undo) const {
   ForEach(partitions.size(), "backup check", [&](std::size_t i) {
     if (partitions[i].use == RemoteUse::kNone) return;
-    const Status done = RetryRestoreStep([&] { return InspectOne(partitions[i], depth); });
+    const Status done =
+        RetryRestoreStep([&] { return InspectOne(partitions[i], depth, for_undo); });
     if (!done) partitions[i].problem = done.error().detail;
   });
 }
 
-Status BucketRestore::InspectOne(PartitionBackup& backup, CheckDepth depth) const {
+Status BucketRestore::InspectOne(PartitionBackup& backup, CheckDepth depth, bool for_undo) const {
   tier::PartitionBucket bucket(*store_, tier::PartitionPrefix(backup.tp, backup.topic));
   GNEISS_RETURN_IF_ERROR(LoadForRestore(bucket, backup));
+  if (for_undo) {
+    GNEISS_ASSIGN_OR_RETURN(backup.open_transactions, tier::AddUnstableObjects(bucket));
+  }
   tier::Manifest manifest = *bucket.manifest();
   // A running owner replaces the last object soonest.
   for (tier::RemoteObject& object : std::views::reverse(manifest.objects)) {
@@ -152,14 +183,21 @@ Status BucketRestore::RestoreOne(Partition& partition) const {
   PartitionBackup& backup = partition.backup;
   tier::PartitionBucket bucket(*store_, tier::PartitionPrefix(backup.tp, backup.topic));
   GNEISS_RETURN_IF_ERROR(LoadForRestore(bucket, backup));
+  const bool is_live = catalog_.content.topics.at(backup.topic).is_live;
+  if (!is_live && !owns_ && bucket.manifest()->is_backup)
+    GNEISS_RETURN_IF_ERROR(tier::AddUnstableObjects(bucket));
   tier::Manifest manifest = *bucket.manifest();
   if (owns_) GNEISS_RETURN_IF_ERROR(tier::AddUnnamedObjects(bucket, manifest));
+  const bool has_all = manifest.is_backup && tier::Covers(*log, manifest);
+  if (!partition.skips_lost_objects && !has_all)
+    GNEISS_RETURN_IF_ERROR(CheckNothingIsLost(manifest));
   const LeaderEpoch epoch = std::max({manifest.leader_epoch, manifest.EpochAt(manifest.end()),
                                       log->leader_epoch(), partition.leader_epoch}) +
                             1;
   partition.leader_epoch = epoch;
   manifest.tier_epoch = backup.topic.epoch;
-  manifest.is_diverged = false;
+  // It stays if an interrupted restore has left the gaps.
+  manifest.is_diverged = manifest.is_diverged && has_all && manifest.HasLost();
   for (tier::RemoteObject& object : manifest.objects) {
     if (object.is_lost()) object.state = tier::ObjectState::kSkipped;
   }
@@ -167,10 +205,14 @@ Status BucketRestore::RestoreOne(Partition& partition) const {
   if (owns_) GNEISS_RETURN_IF_ERROR(bucket.Claim(manifest, catalog_.head.owner, epoch));
   GNEISS_RETURN_IF_ERROR(log->BecomeFollower(epoch));
   GNEISS_RETURN_IF_ERROR(
-      tier::CatchUpToLead(log, bucket, epoch, backup.gaps, partition.includes_expired));
+      tier::CatchUpToLead(log, bucket, epoch, backup.gaps,
+                          {partition.includes_expired, !partition.skips_lost_objects}));
   std::erase_if(backup.gaps, [&](const BackupRange& gap) { return gap.end <= manifest.log_start; });
+  if (owns_ && !backup.gaps.empty())
+    GNEISS_RETURN_IF_ERROR(
+        NoteGaps(bucket, backup.gaps, log->GetTierView().config.cleanup_compact));
   manifest.Describe(backup);
-  if (catalog_.content.topics.at(backup.topic).is_live) tier::ApplyReports(reports_, backup);
+  if (is_live) tier::ApplyReports(reports_, backup);
   return log->BecomeLeader(epoch);
 }
 

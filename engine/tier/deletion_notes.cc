@@ -19,6 +19,11 @@ Status WriteDeletionNote(ObjectStore& store, const std::string& name, const Remo
                          tier::EncodeDeletionNote(note));
 }
 
+Status RemoveDeletionNote(ObjectStore& store, const std::string& name, const RemoteTopicId& topic,
+                          BrokerId writer) {
+  return store.Delete(NotesPrefix(name, topic) + std::to_string(writer.value()));
+}
+
 Result<std::optional<DeletionNote>> ReadDeletionNotes(ObjectStore& store, const std::string& name,
                                                       const RemoteTopicId& topic) {
   GNEISS_ASSIGN_OR_RETURN(const auto keys, store.List(NotesPrefix(name, topic)));

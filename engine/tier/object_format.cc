@@ -183,7 +183,9 @@ Status ObjectWriter::WriteBlock(const ReadView& view) {
 
 Status ObjectWriter::WriteTail() {
   std::string aborted = format::NewValue();
-  for (const AbortedTransaction& txn : log_.AbortedTransactions(object_.begin, object_.end)) {
+  std::vector<AbortedTransaction> all = log_.AbortedTransactions(object_.begin, object_.end);
+  all.insert(all.end(), plan_.open.begin(), plan_.open.end());
+  for (const AbortedTransaction& txn : all) {
     records::AppendVarint(aborted, txn.producer_id.value());
     records::AppendVarint(aborted, txn.first_offset.value());
     records::AppendVarint(aborted, txn.last_offset.value());

@@ -51,9 +51,11 @@ class ObjectWriter {
     format::Producers producers{};
     Offset producers_at{0};  // the batches from here on change them
     TimestampMs idle_since = kNoTimestamp;
+    std::vector<AbortedTransaction> open{};  // of an unstable object
   };
 
-  // Borrows both. REQUIRES: there is a batch in the range, and all of it is stable.
+  // Borrows both. REQUIRES: there is a batch in the range, and all of it is stable unless the
+  // object says otherwise.
   ObjectWriter(const PartitionLog& log, const Plan& plan);
 
   // As ObjectStore::Pieces.

@@ -71,7 +71,9 @@ Status PartitionBucket::Claim(Manifest next, const RemoteOwner& owner, LeaderEpo
 }
 
 Status PartitionBucket::Put(const RemoteObject& object, const ObjectStore::Body& body) {
-  return store_.Put(*uncommitted_.insert(ObjectKey(prefix_, object)).first, body);
+  const std::string key = ObjectKey(prefix_, object);
+  if (!object.is_unstable) uncommitted_.insert(key);
+  return store_.Put(key, body);
 }
 
 Status PartitionBucket::MarkReplaced(const RemoteObject& object) {

@@ -6,6 +6,19 @@
 #include "engine/tier/tiered_partition.h"
 
 namespace gneiss::engine::tier {
+namespace {
+
+// Longer than a deletion may take. If the topic is still there then, a claim sweeps them.
+constexpr std::chrono::minutes kUnstableObjectsStay{5};
+
+// A commit is acknowledged before its markers are written. A deletion has little time. With
+// overlapping transactions one is always open, so kAwaited has to outlast those at its start.
+std::chrono::seconds MarkerWaitOf(BackupRequest::Unstable unstable) {
+  using enum BackupRequest::Unstable;
+  return std::chrono::seconds(unstable == kAwaited ? 240 : unstable == kSkipped ? 2 : 1);
+}
+
+}  // namespace
 
 PartitionBackup TieredPartition::Describe() const {
   const View view = log_->GetTierView();
@@ -70,8 +83,7 @@ Result<bool> TieredPartition::Serve(const BackupRequest& request, Cursor& cursor
 
 Result<bool> TieredPartition::ServeUpload(const BackupRequest& request, Cursor& cursor,
                                           TimestampMs now) {
-  // A commit is acknowledged before its markers are written.
-  constexpr std::chrono::seconds kMarkerWait{2};
+  using enum BackupRequest::Unstable;
   const View view = log_->GetTierView();
   const bool has_lag = view.config.copy_lag_ms != 0 && view.config.copy_lag_bytes != 0;
   const bool is_disabled = view.config.tiering == Tiering::kNoUploads;
@@ -85,16 +97,36 @@ Result<bool> TieredPartition::ServeUpload(const BackupRequest& request, Cursor& 
     }
     if (!cursor.offset) return true;  // so a partition that fails holds up only its own writers
   }
-  if (!cursor.offset) cursor = {view.local.high_watermark, services_.clock.Now()};
-  if (request.producers.empty() && services_.clock.Now() >= cursor.begun_at + kMarkerWait)
-    cursor.offset = std::min(*cursor.offset, view.local.last_stable);
-  backlog_.Force(*cursor.offset);
+  if (!cursor.offset) {
+    cursor = {request.unstable == kUploaded ? view.local.log_end : view.local.high_watermark,
+              services_.clock.Now()};
+  }
+  Offset end = *cursor.offset;  // for the manifest
+  if (request.producers.empty() && view.local.last_stable < end &&
+      services_.clock.Now() >= cursor.begun_at + MarkerWaitOf(request.unstable)) {
+    if (request.unstable == kAwaited)
+      return Fail(Errc::kStorage, "an open transaction holds its upload back");
+    end = view.local.last_stable;
+    if (request.unstable == kSkipped) cursor.offset = end;
+  }
+  backlog_.Force(end);
   const std::uint64_t before = manifest().StoredBytes();
-  GNEISS_RETURN_IF_ERROR(Run(now));
+  is_final_upload_ = request.unstable == kUploaded;
+  const Result<bool> ran = Run(now);
+  is_final_upload_ = false;
+  GNEISS_RETURN_IF_ERROR(ran);
   cursor.bytes += std::max(manifest().StoredBytes(), before) - before;
   if (is_disabled && manifest().end() < *cursor.offset)
     return Fail(Errc::kStorage, "remote.log.copy.disable stops its backup");
-  return claimed_in_ && manifest().end() >= *cursor.offset;
+  if (!claimed_in_ || manifest().end() < end) return false;
+  if (manifest().end() >= *cursor.offset) return true;
+  if (view.local.high_watermark < *cursor.offset) return false;
+  return Turn(now, [&]() -> Result<bool> {
+    const View last = log_->GetTierView();
+    GNEISS_RETURN_IF_ERROR(Uploader(last).AddUnstable());
+    check_due_ = std::min(check_due_, services_.clock.Now() + kUnstableObjectsStay);
+    return true;
+  });
 }
 
 // In steps, so that uploads go on meanwhile.

@@ -21,14 +21,17 @@ PartitionTasks::PartitionTasks(TieredPartition::Services services, std::size_t t
       copiers_("remote-copy", {threads, SIZE_MAX, kCopierIdleMax}),
       urgent_("remote-adopt", {threads, SIZE_MAX, kCopierIdleMax}),
       requested_("remote-request", {threads, SIZE_MAX, kCopierIdleMax}),
+      timers_("remote-timers", {threads, SIZE_MAX, kCopierIdleMax}),
       offsets_("remote-offsets", {threads, SIZE_MAX, kCopierIdleMax}) {}
 
 void PartitionTasks::RequestStop() {
-  for (Worker* const worker : {&copiers_, &urgent_, &requested_, &offsets_}) worker->RequestStop();
+  for (Worker* const worker : {&copiers_, &urgent_, &requested_, &timers_, &offsets_})
+    worker->RequestStop();
 }
 
 void PartitionTasks::Stop() {
-  for (Worker* const worker : {&copiers_, &urgent_, &requested_, &offsets_}) worker->Stop();
+  for (Worker* const worker : {&copiers_, &urgent_, &requested_, &timers_, &offsets_})
+    worker->Stop();
 }
 
 void PartitionTasks::Follow(const std::vector<TierHost::Replica>& replicas) {
@@ -93,6 +96,11 @@ std::optional<Result<bool>> PartitionTasks::RunTurn(
   return result;
 }
 
+Worker& PartitionTasks::WorkerOf(const Task& task, Worker& usual) {
+  if (task.policy.has_group_offsets) return offsets_;
+  return task.policy.delay_target.empty() ? usual : timers_;
+}
+
 // A partition with a backlog queues again, behind the others.
 void PartitionTasks::Post(Worker& worker, const TaskPtr& task) {
   Worker::Task run = [this, task] {
@@ -104,7 +112,7 @@ void PartitionTasks::Post(Worker& worker, const TaskPtr& task) {
         !std::exchange(task->is_wanted, false) && task->queued == 0)
       Post(copiers_, task);
   };
-  if ((task->policy.has_group_offsets ? offsets_ : worker).Post(std::move(run))) ++task->queued;
+  if (WorkerOf(*task, worker).Post(std::move(run))) ++task->queued;
 }
 
 // ---- Requests ----
@@ -138,9 +146,8 @@ void PartitionTasks::Post(const OrderPtr& order) {
   Task& task = *order->task;
   task.is_wanted = task.is_running;
   if (task.is_running) return;
-  Worker& worker = task.policy.has_group_offsets                          ? offsets_
-                   : order->request->kind == BackupRequest::Kind::kVerify ? copiers_
-                                                                          : requested_;
+  Worker& worker =
+      WorkerOf(task, order->request->kind == BackupRequest::Kind::kVerify ? copiers_ : requested_);
   Worker::Task run = [this, weak = std::weak_ptr(order)] {
     if (const OrderPtr wanted = weak.lock()) RunOrder(*wanted);
   };

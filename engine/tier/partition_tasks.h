@@ -67,6 +67,7 @@ class PartitionTasks {
   std::optional<Result<bool>> RunTurn(Task& task,
                                       const std::function<Result<bool>(TimestampMs)>& work)
       EXCLUDES(mutex_);
+  Worker& WorkerOf(const Task& task, Worker& usual) REQUIRES(mutex_);
   void Post(Worker& worker, const TaskPtr& task) REQUIRES(mutex_);
   void Post(const OrderPtr& order) REQUIRES(mutex_);
   void RunOrder(Order& order) EXCLUDES(mutex_);
@@ -80,7 +81,9 @@ class PartitionTasks {
   Worker copiers_;
   Worker urgent_;
   Worker requested_;
-  Worker offsets_;  // for __consumer_offsets, whose uploads wait for those of requested_
+  // Each waits for uploads of those before it.
+  Worker timers_;   // for delay topics
+  Worker offsets_;  // for __consumer_offsets
 };
 
 }  // namespace gneiss::engine::tier

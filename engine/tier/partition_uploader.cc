@@ -5,6 +5,7 @@
 
 #include "engine/api/await_log.h"
 #include "engine/api/log_gaps.h"
+#include "engine/api/producer_list.h"
 
 namespace gneiss::engine::tier {
 namespace {
@@ -74,7 +75,11 @@ Result<bool> PartitionUploader::Repair() {
     const bool is_local = one.is_placeholder()
                               ? one.end > local_start
                               : std::max(one.begin, next_.log_start) >= local_start;
-    return one.is_lost() && is_local && one.end <= view_.local.last_stable;
+    if (!one.is_lost() || !is_local || one.end > view_.local.last_stable) return false;
+    // A restore or damage may have left a gap there, and the upload would hide the loss.
+    const bool may_be_compacted = view_.config.cleanup_compact && one.state == ObjectState::kLost;
+    return may_be_compacted ||
+           HasAllRecords(log_, std::max(one.begin, local_start), one.end).value_or(false);
   });
   if (lost == objects.end()) return false;
   const std::vector<RemoteObject> later(lost + 1, objects.end());
@@ -89,6 +94,20 @@ Result<bool> PartitionUploader::Repair() {
   objects.insert(objects.end(), later.begin(), later.end());
   GNEISS_RETURN_IF_ERROR(Commit());
   return true;
+}
+
+Status PartitionUploader::AddUnstable() {
+  const Offset end = view_.local.high_watermark;
+  open_.emplace();
+  for (const ActiveProducer& producer : CachedProducers(log_)) {
+    const Offset first = producer.current_txn_start_offset;
+    if (first != kNoOffset && first < end) open_->push_back({producer.producer_id, first, end});
+  }
+  while (true) {
+    GNEISS_ASSIGN_OR_RETURN(const bool has_batch, HasBatchBefore(end));
+    if (!has_batch) return {};
+    GNEISS_RETURN_IF_ERROR(AddObject(end, false));
+  }
 }
 
 Result<bool> PartitionUploader::HasBatchBefore(Offset end) const {
@@ -129,11 +148,13 @@ Result<std::int64_t> PartitionUploader::AddObject(Offset bound, bool replaces_la
                  .end = bound,
                  .nonce = Uuid::Random(),
                  .begun_at = now_,
-                 .uploaded_at = now_},
+                 .uploaded_at = now_,
+                 .is_unstable = open_.has_value()},
       .batch_bytes_max = ObjectBytesOf(view_.config),
       .producers = std::move(producers_),
       .producers_at = next_.is_backup ? bound : next_.end(),  // a download derives them
-      .idle_since = now_ - view_.config.producer_id_expiration_ms};
+      .idle_since = now_ - view_.config.producer_id_expiration_ms,
+      .open = open_.value_or(std::vector<AbortedTransaction>())};
   std::int64_t repeated = 0;
   if (replaces_last) {
     plan.object.begin = next_.objects.back().begin;

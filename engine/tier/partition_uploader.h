@@ -26,9 +26,11 @@ class PartitionUploader {
   Result<std::int64_t> Extend(const UploadBacklog& backlog, std::chrono::milliseconds interval);
   // Replaces all objects by the stable part of the log. After a loss they stay for the delay.
   Status ReplaceAll();
-  // Uploads the first lost object that is all local, or the local part of a placeholder. Returns
-  // whether there was one. REQUIRES: the log was never compacted.
+  // Uploads the first lost object whose records the log has, or the local part of a placeholder.
+  // Returns whether there was one. REQUIRES: the log was never compacted.
   Result<bool> Repair();
+  // Uploads from the manifest's end to the high watermark; see unstable_objects.h.
+  Status AddUnstable();
 
  private:
   Result<bool> HasBatchBefore(Offset end) const;
@@ -45,7 +47,8 @@ class PartitionUploader {
   const FilterRules::CleaningHold hold_{*view_.family->rules()};
   const TimestampMs now_ = bucket_.now();
   Manifest next_ = *bucket_.manifest();
-  format::Producers producers_;  // at the end of next_
+  format::Producers producers_;                          // at the end of next_
+  std::optional<std::vector<AbortedTransaction>> open_;  // set by AddUnstable
 };
 
 }  // namespace gneiss::engine::tier

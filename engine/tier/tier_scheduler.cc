@@ -53,7 +53,8 @@ class TierScheduler final : public RemoteTier {
              .wake = [scheduler = scheduler_] { scheduler->Wake(); },
              .on_checked = std::bind_front(&TierHost::OnChecked, options_.host),
              .check_interval = CheckIntervalOf(options_),
-             .upload_transactions = std::bind_front(&TierHost::UploadTransactions, options_.host)},
+             .upload_transactions = std::bind_front(&TierHost::UploadTransactions, options_.host),
+             .upload_topic = std::bind_front(&TierHost::UploadTopic, options_.host)},
             options_.copier_threads) {}
 
   ~TierScheduler() override { TierScheduler::Stop(); }

@@ -11,6 +11,7 @@
 #include "engine/housekeeping/retention_plan.h"
 #include "engine/tier/adoption.h"
 #include "engine/tier/manifest_check.h"
+#include "engine/tier/unstable_objects.h"
 
 namespace gneiss::engine::tier {
 namespace {
@@ -214,6 +215,8 @@ Result<bool> TieredPartition::Import(const View& view) {
     const TopicPartition tp{source.name, log_->topic_partition().partition};
     source_.emplace(*services_.store, PartitionPrefix(tp, source.topic));
     GNEISS_RETURN_IF_ERROR(LoadAndCheck(*source_, RemoteUse::kBackup));
+    if (source.kind == UndoSource::Kind::kCurrent)
+      GNEISS_RETURN_IF_ERROR(AddUnstableObjects(*source_));
   }
   return ImportStep(log_, *source_, source, view.leader_epoch, import_gaps_);
 }
@@ -287,9 +290,12 @@ Result<bool> TieredPartition::Lead(const View& view, TimestampMs now) {
   return has_more || has_repaired;
 }
 
-// An application must not be restored with offsets whose results are not in the bucket.
+// What records a result is uploaded after that result: an application's offsets after its output,
+// and a timer's tombstone after the delivered record.
 PartitionUploader TieredPartition::Uploader(const View& view) {
   return {*log_, view, bucket_, [this, &view]() -> Status {
+            if (!policy_.delay_target.empty() && !is_final_upload_)
+              return services_.upload_topic(policy_.delay_target);
             if (!policy_.has_group_offsets || policy_.has_old_peers) return {};
             GNEISS_RETURN_IF_ERROR(producers_.Update(*log_, view, manifest().end()));
             const auto ids = std::views::keys(producers_.ends());

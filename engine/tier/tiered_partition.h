@@ -44,6 +44,7 @@ class TieredPartition {
     std::function<void()> on_checked = [] {};
     std::chrono::milliseconds check_interval = std::chrono::hours(4);
     std::function<Status(const std::set<ProducerId>&)> upload_transactions = nullptr;
+    std::function<Status(const std::string&)> upload_topic = nullptr;
   };
 
   // From here on a tiered `log` reads through both tiers.
@@ -109,6 +110,8 @@ class TieredPartition {
   std::optional<LeaderEpoch> claimed_in_, checked_unwritten_in_;
   int uploads_ = 0;
   ReplicaPolicy policy_;
+  // During a step before a deletion, when a target stays or gets its own final upload.
+  bool is_final_upload_ = false;
   PendingProducers producers_;
   Offset uploaded_end_{0};  // the highest that a manifest has had under this replica
   TimePoint check_due_;

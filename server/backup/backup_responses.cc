@@ -40,7 +40,8 @@ void AddPartitions(std::span<const engine::PartitionBackup> backups,
          .repaired_objects = static_cast<std::int64_t>(one.repaired_objects),
          .is_importing = one.is_importing,
          .problem = one.problem,
-         .gaps = {}});
+         .gaps = {},
+         .open_transactions = one.open_transactions});
     for (const auto& [begin, end] : one.gaps)
       response.partitions.back().gaps.push_back({begin.value(), end.value()});
   }

@@ -56,13 +56,12 @@ Result<protocol::BackupResponse> BackupService::Execute(const protocol::BackupRe
     case kVerify:
     case kVerifyAllBytes:
       return ServePartitions(request, goes_on);
-    case kPrepareDeletion: {
-      GNEISS_RETURN_IF_ERROR(SyncCatalog());
-      const Status saved = SaveGroupOffsets(broker_, offsets_, *tier_.store(), request.topics);
-      Response response = ServePartitions(request, goes_on);
-      if (!saved) response.problems.push_back("cannot save group offsets: " + saved.error().detail);
-      return response;
-    }
+    case kPrepareDeletion:
+      return ServeDeletion(request, goes_on);
+    case kCancelDeletion:
+      RefuseAppends(request.topics, std::nullopt);
+      GNEISS_RETURN_IF_ERROR(RemoveDeletionNotes(broker_, *tier_.store(), request.topics));
+      return Response();
     case kPlanUndoDeleted:
       return PlanUndo(*broker_.metadata().image(), tier_, topic, Kind::kCurrent);
     case kPlanUndoExpired:
@@ -86,12 +85,14 @@ protocol::BackupResponse BackupService::ServePartitions(const protocol::BackupRe
   const auto action = static_cast<protocol::BackupAction>(request.action);
   engine::BackupRequest work{.topics = {request.topics.begin(), request.topics.end()}};
   if (action == kUpload || action == kPrepareDeletion) work.kind = Kind::kUpload;
+  if (request.awaits_transactions) work.unstable = engine::BackupRequest::Unstable::kAwaited;
+  if (action == kPrepareDeletion) work.unstable = engine::BackupRequest::Unstable::kUploaded;
   if (action == kVerify || action == kVerifyAllBytes) work.kind = Kind::kVerify;
   if (action == kVerifyAllBytes) work.depth = engine::CheckDepth::kAllBytes;
   for (const std::int64_t id : request.producer_ids) work.producers.emplace(id);
 
   Response response;
-  if (work.producers.empty() && action != kPrepareDeletion) {
+  if (work.producers.empty() && action != kPrepareDeletion && !request.awaits_transactions) {
     const bool is_known = work.kind == Kind::kStatus && tier_.CheckWritable();
     if (const Status synced = is_known ? Status() : SyncCatalog(); !synced)
       response.problems.push_back(synced.error().detail);
@@ -104,7 +105,7 @@ protocol::BackupResponse BackupService::ServePartitions(const protocol::BackupRe
   std::vector<engine::PartitionBackup> backups = tier_.Serve(work, goes_on);
   if (action == kUndoStatus) {
     for (engine::PartitionBackup& backup : backups) backup.gaps = backup.import_gaps;
-  } else if (work.producers.empty()) {
+  } else if (work.producers.empty() && !request.awaits_transactions) {
     NoteUnfinishedUndos(*broker_.metadata().image(), backups);
     AddTopicsWithoutBackup(work.topics, backups);
   }

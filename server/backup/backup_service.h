@@ -25,12 +25,15 @@ class BackupService {
 
   // Starts or polls a job. Does not block.
   protocol::BackupResponse Serve(const protocol::BackupRequest& request);
-  // Has all brokers upload those of the topics that are in the bucket, and save their group
-  // offsets. Does not block; poll the result until it is true.
+  // Has all brokers refuse appends to those of the topics that are in the bucket, upload them, and
+  // save their group offsets. Does not block; poll the result until it is true.
   std::function<bool()> PrepareDeletion(std::vector<std::string> topics,
                                         std::chrono::milliseconds time_max);
-  // See TierHost. Blocks.
+  // The controller has refused to delete them. Likewise.
+  std::function<bool()> CancelDeletion(std::vector<std::string> topics);
+  // See TierHost. Both block.
   Status UploadTransactions(const std::set<ProducerId>& producers);
+  Status UploadTopic(const std::string& topic);
 
   // For a shutdown, with one timeout for all calls. The last one also reports the stop. Blocks.
   void UploadBeforeStop(bool is_last);
@@ -45,6 +48,8 @@ class BackupService {
   Response ServePartitions(const protocol::BackupRequest& request, const GoesOn& goes_on);
   void AddTopicsWithoutBackup(const std::set<std::string>& wanted,
                               std::vector<engine::PartitionBackup>& backups) const;
+  Result<Response> ServeDeletion(const protocol::BackupRequest& request, const GoesOn& goes_on);
+  void RefuseAppends(const std::vector<std::string>& topics, std::optional<TimePoint> until);
   Status SyncCatalog();
   Result<Response> TakeBack(bool is_forced);
   bool IsInBucket(const MetadataImage& image, const std::string& topic) const;

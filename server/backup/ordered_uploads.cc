@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The uploads that BackupService orders before group offsets, a deletion and a shutdown.
+// The uploads that BackupService orders before group offsets, timers, a deletion and a shutdown.
 #include <glog/logging.h>
 #include <algorithm>
 #include <future>
@@ -9,6 +9,7 @@
 #include "protocol/backup_actions.h"
 #include "protocol/base/backoff.h"
 #include "server/backup/backup_service.h"
+#include "server/backup/saved_offsets.h"
 #include "server/base/internal_topic_names.h"
 #include "server/cluster/controller/tiering_plan.h"
 #include "server/cluster/member/peer_calls.h"
@@ -16,12 +17,16 @@
 #include "server/config/tiering_rules.h"
 #include "server/net/dispatch/broker.h"
 #include "server/remote/store_settings.h"
+#include "server/replica/partitions/partition_table.h"
 
 namespace gneiss::server {
 namespace {
 
 constexpr Backoff kBackupPoll(std::chrono::milliseconds(1), std::chrono::milliseconds(50));
 constexpr std::int8_t kInternalJob = -1;
+// For the controller, after the uploads. It passes only if the deleting broker cannot cancel.
+constexpr std::chrono::seconds kDeletionTimeMax{30};
+constexpr std::chrono::minutes kOrderedUploadTimeMax{5};
 
 protocol::BackupRequest BackupRequestFor(protocol::BackupAction action) {
   protocol::BackupRequest request;
@@ -107,7 +112,9 @@ Status BackupService::RunEverywhereOnce(const protocol::BackupRequest& request,
 Status BackupService::RunEverywhere(const protocol::BackupRequest& request, TimePoint deadline) {
   for (Backoff backoff(std::chrono::milliseconds(100), std::chrono::milliseconds(400));;) {
     Status ran = RunEverywhereOnce(request, deadline);
-    const bool gives_up = backoff.is_at_max() && request.topics.empty();
+    const bool gives_up =
+        backoff.is_at_max() &&
+        request.action != std::to_underlying(protocol::BackupAction::kPrepareDeletion);
     if (ran || ran.error().code != Errc::kNotLeader || gives_up || jobs_.is_stopping() ||
         !backoff.Sleep(deadline))
       return ran;
@@ -120,12 +127,22 @@ Status BackupService::UploadTransactions(const std::set<ProducerId>& producers) 
   protocol::BackupRequest request = BackupRequestFor(protocol::BackupAction::kUpload);
   for (const ProducerId id : producers) request.producer_ids.push_back(id.value());
   for (int round = 0; round < 2; ++round) {
-    const Status ran = RunEverywhere(request, Clock::System().Now() + std::chrono::minutes(5));
+    const Status ran = RunEverywhere(request, Clock::System().Now() + kOrderedUploadTimeMax);
     if (!ran)
       return Fail(Errc::kStorage, "group offsets wait for the results of their transactions: " +
                                       ran.error().detail);
   }
   return {};
+}
+
+Status BackupService::UploadTopic(const std::string& topic) {
+  if (!IsInBucket(*broker_.metadata().image(), topic)) return {};
+  protocol::BackupRequest request = BackupRequestFor(protocol::BackupAction::kUpload);
+  request.topics = {topic};
+  request.awaits_transactions = true;
+  const Status ran = RunEverywhere(request, Clock::System().Now() + kOrderedUploadTimeMax);
+  if (ran) return {};
+  return Fail(Errc::kStorage, "timers wait for the upload of their target: " + ran.error().detail);
 }
 
 std::chrono::milliseconds BackupService::FinalUploadTimeout() const {
@@ -160,6 +177,42 @@ std::function<bool()> BackupService::PrepareDeletion(std::vector<std::string> to
     if (!request.topics.empty()) GNEISS_RETURN_IF_ERROR(RunEverywhere(request, deadline));
     return Response();
   });
+}
+
+std::function<bool()> BackupService::CancelDeletion(std::vector<std::string> topics) {
+  const MetadataImagePtr image = broker_.metadata().image();
+  std::erase_if(topics, [&](const std::string& one) { return !IsInBucket(*image, one); });
+  if (topics.empty()) return [] { return true; };
+  protocol::BackupRequest request = BackupRequestFor(protocol::BackupAction::kCancelDeletion);
+  request.topics = std::move(topics);
+  const TimePoint deadline = Clock::System().Now() + FinalUploadTimeout();
+  return StartFinalUpload("a refused deletion", deadline, [=, this](const GoesOn&) {
+    CallAll(*image, request, deadline);
+    return Response();
+  });
+}
+
+// Followers too, since one may be elected before the deletion.
+void BackupService::RefuseAppends(const std::vector<std::string>& topics,
+                                  std::optional<TimePoint> until) {
+  const MetadataImagePtr image = broker_.metadata().image();
+  for (const std::string& name : topics) {
+    const auto topic = image->FindTopic(name);
+    for (std::int32_t i = 0; topic != nullptr && i < std::ssize(topic->partitions); ++i) {
+      if (const PartitionPtr replica = broker_.partitions().FindReplica(name, PartitionId(i)))
+        engine::RefuseAppendsUntil(*replica->log, until);
+    }
+  }
+}
+
+Result<protocol::BackupResponse> BackupService::ServeDeletion(
+    const protocol::BackupRequest& request, const GoesOn& goes_on) {
+  RefuseAppends(request.topics, Clock::System().Now() + FinalUploadTimeout() + kDeletionTimeMax);
+  GNEISS_RETURN_IF_ERROR(SyncCatalog());
+  const Status saved = SaveGroupOffsets(broker_, offsets_, *tier_.store(), request.topics);
+  Response response = ServePartitions(request, goes_on);
+  if (!saved) response.problems.push_back("cannot save group offsets: " + saved.error().detail);
+  return response;
 }
 
 void BackupService::UploadBeforeStop(bool is_last) {

@@ -2,6 +2,7 @@
 #include "server/backup/saved_offsets.h"
 
 #include <algorithm>
+#include <future>
 #include <map>
 #include <set>
 
@@ -51,6 +52,28 @@ Status NoteShareStarts(OffsetsClient& offsets, const TopicImage& topic, const st
   return {};
 }
 
+engine::RemoteTopicId RemoteIdOf(const MetadataImage& image, const TopicImage& topic) {
+  return {topic.id, TierEpochOf(image.Configs(ConfigResourceType::kTopic, topic.name))};
+}
+
+// With the appends that were under way, and also those that only acks=1 has acknowledged yet.
+void NoteLogEnds(const PartitionTable& partitions, const TopicImage& topic,
+                 engine::DeletionNote& note) {
+  std::vector<std::pair<PartitionPtr, std::future<Status>>> syncs;
+  for (std::int32_t i = 0; i < std::ssize(topic.partitions); ++i) {
+    const PartitionPtr led = partitions.Find(topic.name, PartitionId(i));
+    if (led == nullptr) continue;
+    std::promise<Status> promise;
+    syncs.emplace_back(led, promise.get_future());
+    led->log->Sync(
+        [done = std::move(promise)](Status synced) mutable { done.set_value(std::move(synced)); });
+  }
+  for (auto& [led, synced] : syncs) {
+    synced.wait();  // after a failure nothing is under way either
+    note.log_ends[led->tp.partition] = led->log->offsets().log_end;
+  }
+}
+
 // A repeated undo must not rewind a share group.
 Status SetMissingShareStarts(OffsetsClient& offsets, const std::string& group,
                              const std::vector<CopiedPosition>& starts) {
@@ -97,15 +120,21 @@ Status SaveGroupOffsets(Broker& broker, OffsetsClient& offsets, engine::ObjectSt
   }
   for (auto& [name, note] : notes) {
     const auto topic = image->FindTopic(name);
-    for (std::int32_t i = 0; i < std::ssize(topic->partitions); ++i) {
-      if (const PartitionPtr replica = broker.partitions().Find(name, PartitionId(i)))
-        note.log_ends[PartitionId(i)] = replica->log->offsets().last_stable;
-    }
+    NoteLogEnds(broker.partitions(), *topic, note);
     note.replication_factor = ReplicationFactorOf(*topic);
-    const engine::RemoteTopicId id{topic->id,
-                                   TierEpochOf(image->Configs(ConfigResourceType::kTopic, name))};
-    GNEISS_RETURN_IF_ERROR(
-        engine::WriteDeletionNote(store, name, id, broker.config().node_id, note));
+    GNEISS_RETURN_IF_ERROR(engine::WriteDeletionNote(store, name, RemoteIdOf(*image, *topic),
+                                                     broker.config().node_id, note));
+  }
+  return {};
+}
+
+Status RemoveDeletionNotes(Broker& broker, engine::ObjectStore& store,
+                           std::span<const std::string> topics) {
+  const MetadataImagePtr image = broker.metadata().image();
+  for (const std::string& name : topics) {
+    if (const auto topic = image->FindTopic(name))
+      GNEISS_RETURN_IF_ERROR(engine::RemoveDeletionNote(store, name, RemoteIdOf(*image, *topic),
+                                                        broker.config().node_id));
   }
   return {};
 }

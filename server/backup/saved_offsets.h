@@ -12,9 +12,14 @@
 
 namespace gneiss::server {
 
-// Writes a DeletionNote for each topic, with the groups that this broker coordinates. Blocks.
+// Writes a DeletionNote for each topic, with the groups that this broker coordinates and the ends
+// of the logs that it leads. Blocks. REQUIRES: those refuse appends.
 Status SaveGroupOffsets(Broker& broker, OffsetsClient& offsets, engine::ObjectStore& store,
                         std::span<const std::string> topics);
+
+// For topics that stay. Blocks.
+Status RemoveDeletionNotes(Broker& broker, engine::ObjectStore& store,
+                           std::span<const std::string> topics);
 
 // Sets the saved offsets of `groups` on a topic that an undo fills, unless they have committed
 // there since. The response has those that were restored, and a problem for all others. Blocks.

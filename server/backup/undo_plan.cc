@@ -81,7 +81,7 @@ Result<std::vector<engine::PartitionBackup>> InspectSource(const engine::BucketR
   if (!topics.contains(id))
     return Fail(Errc::kInvalidArgument, "The topic is purged from the bucket.");
   GNEISS_ASSIGN_OR_RETURN(auto partitions, remote::PartitionsOf(id, topics.at(id)));
-  bucket.Inspect(partitions, engine::CheckDepth::kListing);
+  bucket.Inspect(partitions, engine::CheckDepth::kListing, /*for_undo=*/true);
   for (const engine::PartitionBackup& one : partitions) {
     if (one.stored.end == kNoOffset) return Fail(Errc::kStorage, one.problem);
   }

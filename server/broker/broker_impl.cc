@@ -341,6 +341,7 @@ Status BrokerImpl::OpenRemoteTier() {
     if (local_ != nullptr) local_->Post([this] { partitions_->OpenDeferred(); });
   };
   const auto upload = [this](const auto& ids) { return backup_->UploadTransactions(ids); };
+  const auto upload_topic = [this](const auto& topic) { return backup_->UploadTopic(topic); };
   GNEISS_ASSIGN_OR_RETURN(remote_tier_,
                           remote::OpenTieredStorage({.config = config_,
                                                      .cluster_id = cluster_id(),
@@ -350,6 +351,7 @@ Status BrokerImpl::OpenRemoteTier() {
                                                      .partitions = *partitions_,
                                                      .on_checked = on_checked,
                                                      .upload_transactions = upload,
+                                                     .upload_topic = upload_topic,
                                                      .cache_bytes = memory_plan_.downloads}));
   return {};
 }

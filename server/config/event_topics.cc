@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/base/text.h"
 #include "server/base/text.h"
 #include "server/config/config_schema.h"
 #include "server/config/tiering_rules.h"
@@ -57,6 +58,17 @@ ConfigResult<void> CheckEventConfigs(const ConfigMap& before, const ConfigMap& a
   return RefuseEventConfig(name +
                            " needs retention.ms (-1 keeps all records) or cleanup.policy=compact "
                            "on the topic, because a key that has expired counts as new");
+}
+
+// Another delay topic refuses what is delivered, and a cycle would wait for ever.
+std::optional<std::string> TargetToCopyLater(const MetadataImage& image, const std::string& topic) {
+  const ConfigMap& configs = image.Configs(ConfigResourceType::kTopic, topic);
+  const auto found = configs.find(kDelayTargetConfig);
+  if (found == configs.end()) return std::nullopt;
+  std::string target(Trim(found->second));
+  if (image.Configs(ConfigResourceType::kTopic, target).contains(kDelayTargetConfig))
+    return std::nullopt;
+  return target;
 }
 
 std::optional<std::string> FirstEventTopic(const MetadataImage& image) {

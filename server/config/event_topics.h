@@ -28,6 +28,10 @@ EventConfig ReadEventConfig(const MetadataImage& image, const std::string& topic
 // `before` is empty for a new topic. REQUIRES: each single value is valid.
 ConfigResult<void> CheckEventConfigs(const ConfigMap& before, const ConfigMap& after);
 
+// The target, if `topic` is a delay topic or a copy of one. Whatever copies both has to end the
+// delay topic first: a timer's tombstone without its delivered record would lose the timer.
+std::optional<std::string> TargetToCopyLater(const MetadataImage& image, const std::string& topic);
+
 std::optional<std::string> FirstEventTopic(const MetadataImage& image);
 
 }  // namespace gneiss::server

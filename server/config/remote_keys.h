@@ -15,6 +15,8 @@ inline constexpr ConfigKey kRemoteKeys[] = {
      "How long a shutdown or the deletion of a topic waits for uploads"},
     {"gneiss.remote.read.only", ConfigType::kBoolean, "false", "", !kDynamic, "",
      "Never write to the bucket"},
+    {"gneiss.remote.restore.skip.lost.objects", ConfigType::kBoolean, "true", "", !kDynamic, "",
+     "Let --restore leave a gap for a lost object; false stops it, as in 0.4.0"},
     {"gneiss.remote.s3.access.key.id", ConfigType::kPassword, std::nullopt, "", !kDynamic, "",
      "Access key; else AWS_ACCESS_KEY_ID"},
     {"gneiss.remote.s3.ca.location", ConfigType::kString, std::nullopt, "", !kDynamic, "",

@@ -13,10 +13,13 @@ namespace {
 
 using protocol::BackupAction;
 
+bool IsOfDeletion(BackupAction action) {
+  return action == BackupAction::kPrepareDeletion || action == BackupAction::kCancelDeletion;
+}
+
 AclOperation OperationOf(BackupAction action) {
   if (action == BackupAction::kStatus) return AclOperation::kDescribe;
-  return action == BackupAction::kPrepareDeletion ? AclOperation::kClusterAction
-                                                  : AclOperation::kAlter;
+  return IsOfDeletion(action) ? AclOperation::kClusterAction : AclOperation::kAlter;
 }
 
 protocol::BackupResponse WhatMayBeSeen(const Access& access, bool is_for_all_topics,
@@ -47,9 +50,8 @@ boost::asio::awaitable<BackupHandler::Response> BackupHandler::Handle(RequestCon
                                                                       Request request) {
   const Access access = AccessOf(ctx);
   const auto action = static_cast<BackupAction>(request.action);
-  const bool is_broker =
-      (action == BackupAction::kUpload || action == BackupAction::kPrepareDeletion) &&
-      access.AllowsCluster(AclOperation::kClusterAction);
+  const bool is_broker = (action == BackupAction::kUpload || IsOfDeletion(action)) &&
+                         access.AllowsCluster(AclOperation::kClusterAction);
   if (!is_broker && !access.MayCluster(OperationOf(action)))
     co_return BackupError(ErrorCode::kClusterAuthorizationFailed, "Authorization failed.");
   BackupService* const service = ctx.broker().backup();

@@ -5,6 +5,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -20,6 +21,7 @@
 #include "server/net/dispatch/broker.h"
 #include "server/net/dispatch/charge.h"
 #include "server/replica/partitions/copy_source.h"
+#include "server/upstream/client/upstream_client.h"
 #include "server/upstream/upstream.h"
 
 namespace gneiss::server {
@@ -103,7 +105,9 @@ std::vector<std::string> NamesToDelete(const MetadataImage& image,
 // stopped for good is deleted in order to copy it again.
 bool IsReturningCopy(const RequestContext& ctx, const MetadataImage& image,
                      const TopicImage& topic) {
-  if (!ReadTopicLink(image, topic.name).IsCopy() || !IsNameOfCopy(ctx, topic.name)) return false;
+  if (!ReadTopicLink(image, topic.name).IsCopy() || !IsNameOfCopy(ctx, topic.name) ||
+      ctx.broker().upstream()->client().config().deletes_copies)
+    return false;
   for (std::int32_t index = 0; index < std::ssize(topic.partitions); ++index) {
     const PartitionPtr copy = ctx.broker().partitions().Find(topic.name, PartitionId(index));
     if (copy != nullptr && ctx.broker().upstream()->copies().StatusOf(*copy).is_detached)
@@ -133,12 +137,25 @@ void RefuseReturningCopies(const RequestContext& ctx, const MetadataImage& image
   });
 }
 
-// The deletion goes ahead whatever the outcome, and keeps half of the request's time.
-boost::asio::awaitable<void> UploadBeforeDeletion(RequestContext& ctx, BackupService& backup,
-                                                  std::vector<std::string> names,
-                                                  std::int32_t timeout_ms) {
-  const auto is_over =
-      backup.PrepareDeletion(std::move(names), std::chrono::milliseconds(timeout_ms / 2));
+// After any other error the topic may still be deleted, by this request or by another.
+std::vector<std::string> RefusedNames(const MetadataImage& image,
+                                      const protocol::DeleteTopicsResponse& response) {
+  using enum ErrorCode;
+  constexpr ErrorCode kRefusals[] = {kTopicDeletionDisabled,    kInvalidRequest,
+                                     kPolicyViolation,          kThrottlingQuotaExceeded,
+                                     kTopicAuthorizationFailed, kClusterAuthorizationFailed};
+  std::vector<std::string> names;
+  for (const auto& result : response.responses) {
+    const ErrorCode code = protocol::ErrorCodeFromWire(result.error_code);
+    if (std::ranges::count(kRefusals, code) == 0) continue;
+    const auto found =
+        result.name ? image.FindTopic(*result.name) : image.FindTopic(result.topic_id);
+    if (found != nullptr) names.push_back(found->name);
+  }
+  return names;
+}
+
+boost::asio::awaitable<void> AwaitBackupJob(RequestContext& ctx, std::function<bool()> is_over) {
   while (!is_over()) {
     boost::asio::steady_timer timer(ctx.executor(), std::chrono::milliseconds(5));
     co_await timer.async_wait(boost::asio::use_awaitable);
@@ -156,10 +173,13 @@ boost::asio::awaitable<DeleteTopicsHandler::Response> DeleteTopicsHandler::Handl
       WarnOfLocalTopicChange(ctx, name);
     RefuseReturningCopies(ctx, *image, request, hidden);
   }
-  if (const Broker* broker = ctx.server().AsBroker();
-      broker != nullptr && broker->backup() != nullptr)
-    co_await UploadBeforeDeletion(ctx, *broker->backup(), NamesToDelete(*image, request),
-                                  request.timeout_ms);
+  const Broker* const broker = ctx.server().AsBroker();
+  BackupService* const backup = broker != nullptr ? broker->backup() : nullptr;
+  // The deletion goes ahead whatever the outcome, and keeps half of the request's time.
+  if (backup != nullptr) {
+    const std::chrono::milliseconds time_max(request.timeout_ms / 2);
+    co_await AwaitBackupJob(ctx, backup->PrepareDeletion(NamesToDelete(*image, request), time_max));
+  }
   Response response;
   // Everybody who changes metadata waits for the controller: it need not go through a long list of
   // what does not exist.
@@ -172,6 +192,8 @@ boost::asio::awaitable<DeleteTopicsHandler::Response> DeleteTopicsHandler::Handl
     response = co_await ctx.server().controller().Submit<Response>(who, std::move(request));
     ctx.Pause(quota.pause());
   }
+  if (backup != nullptr)
+    co_await AwaitBackupJob(ctx, backup->CancelDeletion(RefusedNames(*image, response)));
   std::ranges::move(hidden.responses, std::back_inserter(response.responses));
   co_return response;
 }

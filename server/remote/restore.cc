@@ -73,6 +73,8 @@ class BrokerRestore {
   const std::filesystem::path directory_ = config_.metadata_dir();
   const bool is_read_only_ =
       ConfigBoolean(StaticSetting(config_.static_values, "gneiss.remote.read.only"));
+  const bool skips_lost_objects_ = ConfigBoolean(
+      StaticSetting(config_.static_values, "gneiss.remote.restore.skip.lost.objects"));
   MetadataImagePtr image_;
   RestoredLogs logs_;
   std::vector<BucketRestore::Partition> stored_;  // those that the bucket may have records of
@@ -165,7 +167,8 @@ Status BrokerRestore::OpenPartitions(const engine::Catalog& catalog) {
     const engine::LogConfig keeps_all{.cleanup_delete = false,
                                       .cleanup_compact = config.cleanup_compact,
                                       .segment_bytes = std::max(config.segment_bytes, 1 << 20),
-                                      .tier_epoch = config.tier_epoch};
+                                      .tier_epoch = config.tier_epoch,
+                                      .compression_lag_ms = config.storage_compression_lag_ms};
     for (std::int32_t i = 0; i < std::ssize(topic->partitions); ++i)
       wanted.push_back({{name, PartitionId(i)}, topic->id, keeps_all});
   }
@@ -178,8 +181,10 @@ Status BrokerRestore::OpenPartitions(const engine::Catalog& catalog) {
       continue;
     // Kafka Streams deletes their records up to offsets that may be newer than the restored ones.
     const bool includes_expired = wanted[i].tp.topic.ends_with("-repartition");
-    stored_.push_back(
-        {*opened[i], {wanted[i].tp, listed->first, listed->second.use}, includes_expired});
+    stored_.push_back({*opened[i],
+                       {wanted[i].tp, listed->first, listed->second.use},
+                       includes_expired,
+                       skips_lost_objects_});
   }
   return {};
 }

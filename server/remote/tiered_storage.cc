@@ -15,6 +15,7 @@
 #include "server/cluster/controller/undo_source.h"
 #include "server/config/config_schema.h"
 #include "server/config/effective_config.h"
+#include "server/config/event_topics.h"
 #include "server/config/tiering_rules.h"
 #include "server/metadata/remote_configs.h"
 #include "server/remote/catalog_metadata.h"
@@ -147,7 +148,8 @@ class BrokerTierHost final : public engine::TierHost {
             .is_backed_up = found->config->remote_backup,
             .has_group_offsets = name == kOffsetsTopic,
             .has_old_peers = has_old_peers,
-            .source = source};
+            .source = source,
+            .delay_target = has_old_peers ? "" : TargetToCopyLater(*image, name).value_or("")};
         // Restored records must not be newer than their schemas.
         assignment.replicas.push_back({found->log, IsSchemasTopic(parts_.config, name), policy});
       }
@@ -198,6 +200,8 @@ class BrokerTierHost final : public engine::TierHost {
   Status UploadTransactions(const std::set<ProducerId>& producers) override {
     return parts_.upload_transactions(producers);
   }
+
+  Status UploadTopic(const std::string& topic) override { return parts_.upload_topic(topic); }
 
  private:
   const TierParts parts_;

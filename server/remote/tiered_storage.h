@@ -24,6 +24,7 @@ struct TierParts {
   const PartitionTable& partitions;
   std::function<void()> on_checked;  // see TierHost
   std::function<Status(const std::set<ProducerId>&)> upload_transactions;
+  std::function<Status(const std::string&)> upload_topic;
   std::size_t cache_bytes = 0;
 };
 // Errors are sentences for an operator.

@@ -56,8 +56,20 @@ bool ResumesUndo(Cluster& cluster, const UndoPlan& plan, const std::string& targ
   throw CommandFailed("Topic " + target + " exists. Choose another name with --as.");
 }
 
+// The objects are not compressed, so their size then says little.
+bool WillBeCompressed(Cluster& cluster, const UndoPlan& plan) {
+  constexpr std::string_view kKey = "gneiss.storage.compression";
+  for (const auto& [name, value] : plan.configs) {
+    if (name == kKey) return value == "zstd";
+  }
+  const std::string broker = std::to_string(*cluster.NodeIds().begin());
+  return std::ranges::any_of(
+      DescribeConfig(cluster, ConfigKind::kBroker, broker, Synonyms::kWithout),
+      [kKey](const ConfigEntry& one) { return one.name == kKey && one.value == "zstd"; });
+}
+
 // A tiered topic may be far larger than the disks.
-void CheckRoomForUndo(Cluster& cluster, std::int64_t bytes) {
+void CheckRoomForUndo(Cluster& cluster, const UndoPlan& plan, std::int64_t bytes) {
   cluster.Metadata(std::vector<std::string>());  // a broker may have been fenced
   std::int64_t usable = 0;
   protocol::DescribeLogDirsRequest request;
@@ -68,7 +80,7 @@ void CheckRoomForUndo(Cluster& cluster, std::int64_t bytes) {
     for (const auto& directory : response.results)
       usable += std::max<std::int64_t>(directory.usable_bytes, 0);
   }
-  if (bytes > usable)
+  if (bytes > usable && !WillBeCompressed(cluster, plan))
     throw CommandFailed(
         "The replicas need " + SizeText(bytes) + ", and the brokers have " + SizeText(usable) +
         " free. Lower --replication-factor, or read the topic with gneiss run --restore_topics.");
@@ -80,7 +92,7 @@ void CreateUndoTopic(Cluster& cluster, const UndoPlan& plan, const std::string& 
   for (const auto& one : plan.partitions)
     bytes += action == BackupAction::kPlanUndoDeleted ? one.bytes : one.dropped_bytes;
   bytes *= std::max<std::int64_t>(plan.replication_factor, 1);
-  cluster.Retry([&] { CheckRoomForUndo(cluster, bytes); });
+  cluster.Retry([&] { CheckRoomForUndo(cluster, plan, bytes); });
   client::CreateTopics::Topic topic{target, static_cast<std::int32_t>(plan.partitions.size()),
                                     plan.replication_factor};
   for (const auto& [name, value] : plan.configs) topic.configs.push_back({name, value});
@@ -147,6 +159,9 @@ int RunUndo(Cluster& cluster, BackupCalls& calls, const Options& options) {
     const std::int64_t end = status.partitions[i].log_end_offset;
     std::cout << name << " has the end offset " << end << ".\n";
     if (!is_deleted) continue;
+    if (planned.open_transactions > 0)
+      std::cout << name << " has aborted the transactions that were open at the deletion: "
+                << planned.open_transactions << ".\n";
     AddUndoGaps(target, planned, problems);
     if (end < planned.end_offset) planned.problem = "it was not filled to its end";
     if (!planned.problem.empty()) problems.insert(name + ": " + planned.problem);
