@@ -118,6 +118,21 @@ class CopiesTest(EventsCase):
         self.assertEqual(mirror.history("ledger", "a"), [0, 1])
         wait_for(lambda: "due" in mirror.delivered("jobs"), "the delivery")
 
+    def test_the_promotion_of_a_target_waits_for_its_delay_topic(self) -> None:
+        upstream = self.start()
+        timers, target = self.create_timers()
+        mirror = self.start(
+            {"upstream.bootstrap.servers": upstream.bootstrap, "upstream.mirror.topics": ".*"}
+        )
+        await_equal(mirror.topics, {timers, target})
+        self.assertFalse(mirror.alter(target, "gneiss.upstream", "promote"))
+        wait_for(lambda: "promote that topic too" in mirror.first.log_tail(), "the warning")
+        upstream.send(timers, record("a", "late", at=PAST))
+        await_equal(lambda: upstream.delivered(target), ["late"])
+        self.assertFalse(mirror.alter(timers, "gneiss.upstream", "promote"))
+        await_equal(lambda: mirror.configs(target)["gneiss.upstream"], "none")
+        self.assertEqual(mirror.delivered(target), ["late"])
+
     def test_meets_forwarding_and_the_cleaner_keeps_what_is_unsent(self) -> None:
         upstream = self.start()
         upstream.send(self.create(name="ledger"), record("a", "theirs"))

@@ -11,6 +11,7 @@
 
 #include "protocol/base/worker.h"
 #include "server/cluster/member/peer_calls.h"
+#include "server/config/event_topics.h"
 #include "server/net/client/calls/list_offsets.h"
 #include "server/replica/partitions/partition_table.h"
 #include "server/upstream/client/upstream_client.h"
@@ -37,6 +38,16 @@ void TakeListedOffsets(const ListedOffsets& response, std::vector<Offset>& offse
       offsets[index] = Offset(partition.offset);
     }
   }
+}
+
+// By their targets.
+std::map<std::string, std::string> MirroredDelayTopics(const MetadataImage& image) {
+  std::map<std::string, std::string> found;
+  for (const auto& [name, topic] : image.topics()) {
+    const auto target = TargetToCopyLater(image, name);
+    if (target && ReadTopicLink(image, name).IsMirror()) found[*target] = name;
+  }
+  return found;
 }
 
 // Gives up when the broker stops.
@@ -66,6 +77,7 @@ TimePoint Promotions::Advance() {
   const Clock& clock = Clock::System();
   std::map<Uuid, Promotion> earlier = std::exchange(pending_, {});
   TimePoint next = TimePoint::max();
+  std::optional<std::map<std::string, std::string>> delay_topics;
   for (const auto& [name, topic] : image->topics()) {
     const TopicLink link = ReadTopicLink(*image, name);
     if (link.mode != UpstreamMode::kPromote) continue;
@@ -73,7 +85,13 @@ TimePoint Promotions::Advance() {
         earlier.try_emplace(topic->id, Promotion{.began = clock.Now()}).first->second;
     if (promotion.due <= clock.Now()) {
       const std::string subject = "promotion of topic " + name;
-      const Status completed = TryToComplete(*topic, *link.source, promotion);
+      if (!delay_topics) delay_topics = MirroredDelayTopics(*image);
+      const auto timers = delay_topics->find(name);
+      const Status completed =
+          timers == delay_topics->end()
+              ? TryToComplete(*topic, *link.source, promotion)
+              : Fail(Errc::kWouldBlock, "upstream delivers the timers of " + timers->second +
+                                            " to it, so promote that topic too");
       if (completed) {
         parts_.client.problems().Resolve(subject);
         LOG(INFO) << "mirror promoted topic=" << name;

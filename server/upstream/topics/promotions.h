@@ -17,7 +17,8 @@ Offset PromotableOffset(const LinkedTopicParts& parts, const Partition& partitio
 
 // Promotions takes mirrors from gneiss.upstream=promote to none. It notes upstream's end offsets,
 // waits until the last stable offsets here have reached them, copies the groups' offsets once
-// more, and drains the pass-through writes. Nothing is stored: after a restart or failover, later
+// more, and drains the pass-through writes. The target of a delay topic waits for that topic.
+// Nothing is stored: after a restart or failover, later
 // end offsets are noted. Threads: one, which may block.
 class Promotions {
  public:
