@@ -39,6 +39,7 @@ class S3Mock(http.server.ThreadingHTTPServer):
         self.session_tokens: set[str | None] = set()
         self.verified_bytes_max = 1 << 30
         self.knows_crc32c = True
+        self.region = ""  # if set, the only one that requests may be signed for
         self.unverified: set[str] = set()
         self.delay_seconds = 0.0
         self.requests: collections.Counter[str] = collections.Counter()  # by method
@@ -78,6 +79,8 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         with self.server.lock:
             self.server.requests[self.command] += 1
             fault = self.server.fault()
+            if self.server.region not in self.headers["Authorization"]:
+                act = self._name_region
             self.server.session_tokens.add(self.headers["x-amz-security-token"])
             if fault == "repeat":
                 act()
@@ -92,6 +95,10 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body)
+
+    def _name_region(self) -> Response:
+        code = "<Code>AuthorizationHeaderMalformed</Code>"
+        return 400, f"<Error>{code}<Region>{self.server.region}</Region></Error>".encode()
 
     def _get(self) -> Response:
         bucket, _, query = self.path.partition("?")

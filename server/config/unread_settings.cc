@@ -20,9 +20,10 @@ bool IsReadByProxy(std::string_view name, const Properties& properties) {
   if (IsAmong(kAlwaysSet, name)) return true;
   if (name == "console.access")
     return EqualsIgnoringCase(properties.Text("upstream.proxy.faults.enable", ""), "true");
-  if (HasAnyPrefix(name, {"upstream.cache.", "upstream.groups", "upstream.max.request.size",
-                          "upstream.refresh.ms", "sasl.mechanism.", "sasl.oauthbearer.token.",
-                          "sasl.oauthbearer.client.", "ssl.allow.", "socket.connection.setup."}))
+  if (HasAnyPrefix(name, {"upstream.cache.", "upstream.delete.", "upstream.groups",
+                          "upstream.max.request.size", "upstream.refresh.ms", "sasl.mechanism.",
+                          "sasl.oauthbearer.token.", "sasl.oauthbearer.client.", "ssl.allow.",
+                          "socket.connection.setup."}))
     return false;
   return HasAnyPrefix(name,
                       {"upstream.", "listener", "advertised.listeners", "ssl.", "sasl.", "socket.",

@@ -26,12 +26,19 @@ Result<CredentialsSource> ReadCredentials(const ConfigMap& settings, const std::
               "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or gneiss.remote.s3.credentials");
 }
 
+constexpr char kRegionKey[] = "gneiss.remote.s3.region";
+
+// AWS's certificates do not cover a bucket with a dot as a part of the host.
+std::string AwsBucketUrl(const std::string& bucket, const std::string& region) {
+  const std::string aws = "s3." + region + ".amazonaws.com";
+  return "https://" + (bucket.contains('.') ? aws + "/" + bucket : bucket + "." + aws);
+}
+
 std::string RegionOf(const ConfigMap& settings) {
-  constexpr char kKey[] = "gneiss.remote.s3.region";
   for (const char* const name : {"AWS_REGION", "AWS_DEFAULT_REGION"}) {
-    if (!settings.contains(kKey) && !AwsVariable(name).empty()) return AwsVariable(name);
+    if (!settings.contains(kRegionKey) && !AwsVariable(name).empty()) return AwsVariable(name);
   }
-  return StaticSetting(settings, kKey);
+  return StaticSetting(settings, kRegionKey);
 }
 
 Result<std::vector<std::string>> EncryptionHeaders(const ConfigMap& settings) {
@@ -91,16 +98,18 @@ Result<S3Options> ReadS3Options(const std::string& url, const ConfigMap& setting
                                             ": only letters, digits, - and _ are allowed");
   }
   const std::string endpoint = StaticSetting(settings, "gneiss.remote.s3.endpoint");
-  const std::string aws = "s3." + options.region + ".amazonaws.com";
   if (endpoint.empty()) {
-    // AWS's certificates do not cover a bucket with a dot as a part of the host.
-    options.bucket_url =
-        "https://" + (bucket.contains('.') ? aws + "/" + bucket : bucket + "." + aws);
+    options.bucket_url = AwsBucketUrl(bucket, options.region);
   } else if (RE2::FullMatch(endpoint, R"((https?://[\w.:\[\]-]+)/?)", &options.bucket_url)) {
     options.bucket_url += "/" + bucket;
   } else {
     return Fail(Errc::kInvalidArgument,
                 "gneiss.remote.s3.endpoint must be http://HOST[:PORT] or https://HOST[:PORT]");
+  }
+  // 0.4.0 ignored the environment, so its buckets are in the default region.
+  if (const std::string own = StaticSetting(settings, kRegionKey); own != options.region) {
+    options.fallback_region = own;
+    options.fallback_bucket_url = endpoint.empty() ? AwsBucketUrl(bucket, own) : options.bucket_url;
   }
   GNEISS_ASSIGN_OR_RETURN(options.put_headers, EncryptionHeaders(settings));
   options.ca_file = StaticSetting(settings, "gneiss.remote.s3.ca.location");

@@ -195,9 +195,18 @@ S3Client::Handle S3Client::TakeHandle() {
   return handle;
 }
 
-void S3Client::Configure(void* handle, const Request& request) const {
+bool S3Client::NamesFallbackRegion(void* handle, const Response& response) const {
+  const std::string& region = options_.fallback_region;
+  if (region.empty() || (response.status != 301 && response.status != 400)) return false;
+  curl_header* named = nullptr;
+  if (Curl().header(handle, "x-amz-bucket-region", 0, CURLH_HEADER, -1, &named) == CURLHE_OK)
+    return named->value == region;
+  return response.body.contains("<Region>" + region + "</Region>");
+}
+
+void S3Client::Configure(void* handle, const std::string& url, const Request& request) const {
   const auto set = Curl().set;
-  set(handle, CURLOPT_URL, (options_.bucket_url + request.target).c_str());
+  set(handle, CURLOPT_URL, url.c_str());
   set(handle, CURLOPT_CUSTOMREQUEST, request.method);
   set(handle, CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
   set(handle, CURLOPT_NOSIGNAL, 1L);
@@ -222,13 +231,16 @@ Result<S3Client::Response> S3Client::SendOnce(const Request& request, bool& may_
                           credentials_.Get(std::bind_front(&CallEndpoint, options_.ca_file,
                                                            std::cref(is_interrupted_))));
   std::vector<std::string> lines = request.headers;
-  SignS3Request(request.method, options_.bucket_url + request.target, options_.region, keys,
+  const bool is_fallback = uses_fallback_;
+  const std::string url =
+      (is_fallback ? options_.fallback_bucket_url : options_.bucket_url) + request.target;
+  SignS3Request(request.method, url, is_fallback ? options_.fallback_region : options_.region, keys,
                 Clock::System().WallMs(), lines);
   std::vector<curl_slist> headers = HeaderList(lines);
   S3Transfer transfer{request, is_interrupted_};
   Handle handle = TakeHandle();
   if (handle == nullptr) throw std::bad_alloc();
-  Configure(handle.get(), request);
+  Configure(handle.get(), url, request);
   transfer.Register(handle.get());
   curl.set(handle.get(), CURLOPT_HTTPHEADER, headers.data());
   const CURLcode code = curl.perform(handle.get());
@@ -248,6 +260,8 @@ Result<S3Client::Response> S3Client::SendOnce(const Request& request, bool& may_
   if (!keys.session_token.empty() && (response.status == 400 || response.status == 403) &&
       RefusesToken(response.body))
     may_retry = credentials_.NoteRefused(keys);
+  if (!is_fallback && NamesFallbackRegion(handle.get(), response))
+    uses_fallback_ = may_retry = true;
   curl.reset(handle.get());
   const MutexLock lock(mutex_);
   idle_.push_back(std::move(handle));
