@@ -36,6 +36,7 @@
 #include "server/cluster/member/lost_placements.h"
 #include "server/cluster/member/metadata_warnings.h"
 #include "server/cluster/member/node_identity.h"
+#include "server/cluster/member/peer_settings.h"
 #include "server/config/broker_config_parser.h"
 #include "server/config/effective_config.h"
 #include "server/config/listener_config.h"
@@ -271,6 +272,7 @@ void BrokerImpl::ListenAsIn(const MetadataImage& image) {
 // The controllers are told of the listeners, and may want a login: until their metadata are here,
 // those count that were kept when this broker was last among them.
 Status BrokerImpl::JoinOthers(std::optional<std::int64_t> clean_epoch) {
+  if (found_data_.is_new) GNEISS_RETURN_IF_ERROR(ExpectPeerSettings(engine_->metadata_log()));
   if (LacksDirectories(engine_->metadata_log(), config_.log_dirs)) clean_epoch.reset();
   clean_epoch = ConfirmCleanStop(config_.log_dirs, clean_epoch, engine_->Stats(0).stores);
   const auto replayed = ReplayLog(engine_->metadata_log());
@@ -293,6 +295,9 @@ Status BrokerImpl::JoinOthers(std::optional<std::int64_t> clean_epoch) {
                                                        .clean_epoch = clean_epoch}));
   metadata_ = &cluster_->member();
   controller_ = &cluster_->controller();
+  GNEISS_ASSIGN_OR_RETURN(const PeerOptions to_brokers, ClusterNode::ToBrokers(config_));
+  GNEISS_RETURN_IF_ERROR(AdoptPeerSettings(config_, *metadata_->image(), engine_->metadata_log(),
+                                           DescribeOverNetwork(config_, to_brokers)));
   GNEISS_RETURN_IF_ERROR(cluster_->FindBlankReplicas(*engine_, *kept));
   metadata_->Subscribe([this](const MetadataImage& before, const MetadataImage& after) {
     preserved_checkpoint_.Follow(engine_->metadata_log(), before, after);

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "protocol/base/ids.h"
 #include "server/base/host_port.h"
 #include "server/base/security_protocol.h"
+#include "server/config/adopted_defaults.h"
 #include "server/config/authorizer_config.h"
 #include "server/config/replica_fetch_settings.h"
 #include "server/metadata/scram_credential.h"
@@ -180,6 +182,8 @@ struct BrokerConfig {
   ConfigMap static_values;
   // Those of TLS and SASL that come from config.providers, as they were given: "${directory:...}".
   ConfigMap provided_values;
+  // Shared by its copies, and never null. It has no setting of static_values.
+  std::shared_ptr<AdoptedDefaults> adopted = std::make_shared<AdoptedDefaults>();
 };
 
 }  // namespace gneiss::server

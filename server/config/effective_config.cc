@@ -43,7 +43,15 @@ class Layers {
   Layers(const BrokerConfig& broker, const MetadataImage& image)
       : node_(image.Configs(ConfigResourceType::kBroker, std::to_string(broker.node_id.value()))),
         cluster_(image.Configs(ConfigResourceType::kBroker, "")),
-        file_(broker.static_values) {}
+        file_(broker.static_values),
+        adopted_(*broker.adopted) {}
+
+  std::optional<std::string_view> DefaultOf(std::string_view name) const {
+    const ConfigKey* key = FindBrokerKey(name);
+    if (key == nullptr) return std::nullopt;
+    const auto adopted = adopted_.Find(name);
+    return adopted ? adopted : key->default_value;
+  }
 
   void Collect(std::string_view name, std::vector<ConfigSynonym>& out) const {
     Add(node_, name, ConfigSource::kDynamicBroker, out);
@@ -112,15 +120,15 @@ class Layers {
     const auto it = values.find(std::string(name));
     if (it != values.end()) out.push_back({std::string(name), it->second, source});
   }
-  static void AddDefault(std::string_view name, std::vector<ConfigSynonym>& out) {
-    const ConfigKey* key = FindBrokerKey(name);
-    if (key == nullptr || !key->default_value) return;
-    out.push_back({std::string(name), std::string(*key->default_value), ConfigSource::kDefault});
+  void AddDefault(std::string_view name, std::vector<ConfigSynonym>& out) const {
+    if (const auto value = DefaultOf(name))
+      out.push_back({std::string(name), std::string(*value), ConfigSource::kDefault});
   }
 
   const ConfigMap& node_;
   const ConfigMap& cluster_;
   const ConfigMap& file_;
+  const AdoptedDefaults& adopted_;
 };
 
 // An offset that a power cut frees for another record could match a stale expectation.
@@ -232,7 +240,7 @@ class TopicValues {
   std::int64_t BrokerLong(std::string_view name) const {
     std::vector<ConfigSynonym> given;
     layers_.Collect(name, given);
-    const std::string_view otherwise = *FindBrokerKey(name)->default_value;
+    const std::string_view otherwise = *layers_.DefaultOf(name);
     return ConfigInteger(given.empty() ? otherwise : std::string_view(*given.front().value));
   }
   std::int32_t Int(std::string_view name) const { return static_cast<std::int32_t>(Long(name)); }
@@ -270,6 +278,8 @@ SchemaValidation ReadSchemaValidation(const ConfigMap& overrides, const std::str
 
 BrokerConfig ResolveBrokerConfig(const BrokerConfig& broker, const MetadataImage& image) {
   BrokerConfig config = broker;
+  if (const auto cleans = broker.adopted->Find("log.cleaner.enable"))
+    config.log_cleaner_enable = ConfigBoolean(*cleans);
   // Values that were set at a controller have been checked only one by one.
   const auto in_force = [&](std::string_view name) {
     return BrokerSettingIfGiven(broker, image, name)
@@ -286,6 +296,17 @@ BrokerConfig ResolveBrokerConfig(const BrokerConfig& broker, const MetadataImage
   ReadDynamicSettings(own, config);
   if (auto listeners = ListenersWith(broker, own)) config.listeners = std::move(*listeners);
   return config;
+}
+
+std::chrono::minutes OffsetsRetentionOf(const BrokerConfig& broker) {
+  const auto adopted = broker.adopted->Find("offsets.retention.minutes");
+  return adopted ? std::chrono::minutes(ConfigInteger(*adopted)) : broker.offsets_retention;
+}
+
+std::chrono::milliseconds TransactionalIdExpirationOf(const BrokerConfig& broker) {
+  const auto adopted = broker.adopted->Find("transactional.id.expiration.ms");
+  return adopted ? std::chrono::milliseconds(ConfigInteger(*adopted))
+                 : broker.transactional_id_expiration;
 }
 
 std::string BrokerSettingInForce(const BrokerConfig& broker, const MetadataImage& image,

@@ -50,6 +50,10 @@ struct ConfigEntry {
 // listeners.
 BrokerConfig ResolveBrokerConfig(const BrokerConfig& broker, const MetadataImage& image);
 
+// With AdoptedDefaults.
+std::chrono::minutes OffsetsRetentionOf(const BrokerConfig& broker);
+std::chrono::milliseconds TransactionalIdExpirationOf(const BrokerConfig& broker);
+
 // One of the broker's settings in force, by the same order. REQUIRES: a broker key with a default.
 std::string BrokerSettingInForce(const BrokerConfig& broker, const MetadataImage& image,
                                  std::string_view name);

@@ -26,6 +26,8 @@ inline constexpr const char* kLastRunProperty = "last.run";
 inline constexpr const char* kCheckpointOffsetProperty = "checkpoint.offset";
 // Likewise: the log directories of other brokers (server/cluster/member/peer_directories.h).
 inline constexpr const char* kPeerDirectoriesProperty = "peer.directories";
+// Likewise: what it has learned of Kafka's brokers (server/cluster/member/peer_settings.h).
+inline constexpr const char* kPeerSettingsProperty = "peer.settings";
 
 // The flags of a restore that is under way; empty when it is complete.
 inline constexpr const char* kRestoringProperty = "remote.restoring";

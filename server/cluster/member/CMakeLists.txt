@@ -16,6 +16,7 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/node_identity.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/peer_calls.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/peer_directories.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/peer_settings.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/quorum_follower.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/registration_request.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/replica_catch_up.cc
@@ -27,7 +28,8 @@ target_sources(gneiss_server_cold PRIVATE
 gneiss_test(cluster_test
   SOURCES broker_lifecycle_test.cc clean_stop_test.cc cluster_member_test.cc directory_reports_test.cc
           metadata_checkpoint_test.cc peer_directories_test.cc quorum_follower_test.cc
-          node_identity_test.cc store_watch_test.cc stray_partitions_test.cc
+          node_identity_test.cc peer_settings_test.cc store_watch_test.cc
+          stray_partitions_test.cc
   DEPS gneiss_server_testing)
 
 gneiss_test(cluster_calls_test

@@ -6,6 +6,7 @@
 
 #include "engine/api/partition_log.h"
 #include "server/base/loops/work_queues.h"
+#include "server/config/effective_config.h"
 #include "server/config/group_config.h"
 #include "server/coordinator/group/common/group_memory.h"
 #include "server/coordinator/group/image_topics.h"
@@ -27,7 +28,7 @@ ShardSettings SettingsOf(const BrokerConfig& config) {
   return {.group = {.initial_rebalance_delay = config.group_initial_rebalance_delay,
                     .size_max = config.group_max_size},
           .migration = config.group_consumer_migration_policy,
-          .offsets_retention = config.offsets_retention,
+          .offsets_retention = OffsetsRetentionOf(config),
           .offset_metadata_max = config.offset_metadata_max_bytes,
           .write_timeout = config.offsets_commit_timeout};
 }

@@ -13,6 +13,7 @@
 #include "server/base/loops/work_queues.h"
 #include "server/cluster/controller/features.h"
 #include "server/cluster/controller/producer_id_allocator.h"
+#include "server/config/effective_config.h"
 #include "server/coordinator/runtime/coordinator_runtime.h"
 #include "server/coordinator/runtime/shard_replay.h"
 #include "server/coordinator/transaction/state/transaction_records.h"
@@ -97,7 +98,7 @@ TransactionCoordinator::ShardPtr TransactionCoordinator::MakeShard(
   // Longer than the failover of a follower, shorter than a client's request.timeout.ms.
   constexpr std::chrono::seconds kWriteTimeout{15};
   TransactionShard::Settings settings{.wait_max = parts_.config.transaction_wait_max,
-                                      .idle_max = parts_.config.transactional_id_expiration};
+                                      .idle_max = TransactionalIdExpirationOf(parts_.config)};
   if (parts_.config.quorum) settings.write_timeout = kWriteTimeout;
   auto shard =
       std::make_shared<TransactionShard>(settings, PartsOfShard(std::move(find_partition)));
