@@ -22,6 +22,7 @@ int RunBalance(Cluster& cluster, const Options& options);
 int RunSetReplication(Cluster& cluster, const Options& options);
 int RunVerify(Cluster& cluster, const Options& options);
 int RunRefetch(Cluster& cluster, const Options& options);
+int RunCheckMigration(Cluster& cluster, const Options& options);
 
 // Without Java's class names, which only the scripts of Kafka's commands look for.
 std::string PlainText(const Failure& failure);

@@ -8,8 +8,6 @@
 namespace gneiss::tools {
 namespace {
 
-constexpr std::size_t kNamesShownMax = 8;
-
 // A broker that has crashed stays in the ISR until it is fenced.
 std::size_t InSyncWithout(const ClusterState& state, const PartitionState& partition,
                           const NodeSet& nodes) {
@@ -21,10 +19,10 @@ std::size_t InSyncWithout(const ClusterState& state, const PartitionState& parti
 
 }  // namespace
 
-std::string FindingsText(const Findings& findings) {
+std::string FindingsText(const Findings& findings, std::size_t names_max) {
   std::string text;
   for (const auto& [phrase, names] : findings) {
-    const std::size_t shown = std::min(names.size(), kNamesShownMax);
+    const std::size_t shown = std::min(names.size(), names_max);
     text += phrase + ": " + Join(std::span(names).first(shown), ", ");
     if (shown < names.size()) text += " and " + std::to_string(names.size() - shown) + " more";
     text += "\n";

@@ -13,7 +13,7 @@ namespace gneiss::tools {
 // A phrase, and the partitions or nodes to which it applies.
 using Findings = std::map<std::string, std::vector<std::string>>;
 // A line for each phrase, with the first few names.
-std::string FindingsText(const Findings& findings);
+std::string FindingsText(const Findings& findings, std::size_t names_max = 8);
 
 std::string LivenessText(Liveness liveness);
 

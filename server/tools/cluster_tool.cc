@@ -86,6 +86,7 @@ constexpr OptionSpec kVerifyOptions[] = {
     {"timeout", Takes::kValue, "seconds", "Stop after this time."},
     {"topic", Takes::kValue, "name",
      "May be repeated. Default: all, including the internal ones."}};
+constexpr OptionSpec kCheckMigrationOptions[] = {kBootstrapServer, kCommandConfig};
 constexpr OptionSpec kRefetchOptions[] = {
     kBootstrapServer,
     kCommandConfig,
@@ -124,13 +125,20 @@ constexpr Subcommand kClusterSubcommands[] = {
      "bootstrap-server", kServerLetters},
     {"refetch", "Replace a replica on broker ID with a new copy.", kRefetchOptions,
      "bootstrap-server id topic partition", kServerLetters, "id"},
+    {"check-migration", "Check how a Kafka cluster can migrate. Exit code 0: nothing blocks it.",
+     kCheckMigrationOptions, "bootstrap-server", "b=bootstrap-server c=command-config"},
 };
 
 constexpr std::pair<std::string_view, int (*)(Cluster&, const Options&)> kOwnCommands[] = {
-    {"status", RunClusterStatus}, {"ok-to-stop", RunOkToStop},
-    {"drain", RunDrain},          {"uncordon", RunUncordon},
-    {"balance", RunBalance},      {"set-replication", RunSetReplication},
-    {"verify", RunVerify},        {"refetch", RunRefetch}};
+    {"status", RunClusterStatus},
+    {"ok-to-stop", RunOkToStop},
+    {"drain", RunDrain},
+    {"uncordon", RunUncordon},
+    {"balance", RunBalance},
+    {"set-replication", RunSetReplication},
+    {"verify", RunVerify},
+    {"refetch", RunRefetch},
+    {"check-migration", RunCheckMigration}};
 
 void RequireOtherReplicas(Cluster& cluster, std::int32_t id) {
   cluster.UseGneissApis();
