@@ -51,6 +51,7 @@ SUITES = [
     "tiered",
     "crash",
     "damage",
+    "copies",
     "file-systems",
     "cluster",
     "controller",
@@ -72,6 +73,7 @@ STARTS_ITS_OWN_BROKER = {
     "console",
     "containers",
     "controller",
+    "copies",
     "crash",
     "damage",
     "differential",
@@ -97,6 +99,7 @@ STARTS_ITS_OWN_BROKER = {
 }
 NEEDS_GNEISS = {
     "containers",
+    "copies",
     "damage",
     "events",
     "events-oracle",

@@ -71,12 +71,12 @@ def read_all(bootstrap: str, topic: str, partitions: int) -> list[Message]:
     """What a new reader gets until it is at the end, partition by partition."""
     found: dict[int, list[Message]] = collections.defaultdict(list)
     ended: set[int] = set()
-    consumer = _reader(bootstrap, [topic], partitions)
+    consumer = _reader(bootstrap, [topic], partitions, wait_ms=20)
     deadline = time.monotonic() + READ_SECONDS
     while len(ended) < partitions:
         if time.monotonic() > deadline:
             raise AssertionError(f"only partitions {ended} of {topic} were read to their end")
-        for message in consumer.consume(1000, 1.0):
+        for message in consumer.consume(1000, 0.05):
             is_record, partition = _is_record(message), message.partition()
             assert partition is not None
             if is_record:
@@ -109,7 +109,7 @@ def is_settled(admin: AdminClient, topic: str, partitions: int) -> bool:
     return ends[0] == ends[1]
 
 
-def _reader(bootstrap: str, topics: Sequence[str], partitions: int) -> Consumer:
+def _reader(bootstrap: str, topics: Sequence[str], partitions: int, wait_ms: int = 500) -> Consumer:
     consumer = Consumer(
         {
             "bootstrap.servers": bootstrap,
@@ -117,6 +117,7 @@ def _reader(bootstrap: str, topics: Sequence[str], partitions: int) -> Consumer:
             "isolation.level": "read_committed",
             "enable.auto.commit": False,
             "enable.partition.eof": True,
+            "fetch.wait.max.ms": wait_ms,
             "auto.offset.reset": "error",
             **RECONNECT,
         }

@@ -8,7 +8,7 @@ import os
 import pathlib
 import shlex
 import subprocess
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
 from harness import nodes, share
@@ -47,8 +47,12 @@ class Deployment:
         more: Mapping[str, str],
         network: Network | None = None,
         has_faulty_disks: bool = False,
+        *,
+        log_dirs: Sequence[str] = ("data",),
+        flags: Sequence[str] = (),
     ) -> None:
-        """Without a `network`, nodes talk to each other without relays."""
+        """Without a `network`, nodes talk to each other without relays. `flags` are for the first
+        start."""
 
         def port() -> int:
             return int(stack.enter_context(hold_port(HOST)).getsockname()[1])
@@ -66,11 +70,12 @@ class Deployment:
             voters = nodes.voters(places)
             self.nodes = [nodes.gneiss_controller(one, voters, settings) for one in places]
         else:
-            flags = [f"--set={name}={value}" for name, value in settings.items()]
+            own = [f"--set={name}={value}" for name, value in settings.items()]
             if "log.dirs" not in settings:
-                flags += [f"--data_dir={places[0].folder}/data"]
-            flags += [f"--listeners=PLAINTEXT://{places[0].address}"]
-            self.nodes = [Node(places[0], self._command + flags)]
+                own += [f"--data_dir={places[0].folder}/data"]
+            own += [f"--listeners=PLAINTEXT://{places[0].address}"]
+            self.nodes = [Node(places[0], self._command + own)]
+        self._log_dirs = log_dirs
         self._http_ports = {node: port() for node in self.nodes}
         self._clients: dict[Node, WireClient] = {}
         self._order = list(self.nodes)  # the last to succeed comes first
@@ -81,7 +86,8 @@ class Deployment:
         for node in self.nodes:
             stack.callback(node.kill)
             stack.callback(self._disconnect, node)
-            self.start(node)
+            node.set_flag(*self.data_flag(node).removeprefix("--").split("=", 1))
+            self.start(node, *flags)
 
     @property
     def bootstrap(self) -> str:
@@ -99,6 +105,9 @@ class Deployment:
             yield
         finally:
             self._away.remove(node)
+
+    def data_flag(self, node: Node) -> str:
+        return "--data_dir=" + ",".join(str(node.place.folder / one) for one in self._log_dirs)
 
     def http_address(self, node: Node) -> str:
         return f"{HOST}:{self._http_ports[node]}"

@@ -56,6 +56,10 @@ class RawProducer:
         self._sequences[topic] += len(new)
         return int(response["BaseOffset"])
 
+    def reset_sequence(self, topic: str) -> None:
+        """As a client does when the topic has a new id."""
+        self._sequences[topic] = 0
+
     # These versions keep the producer's epoch, so only the markers separate its transactions.
     def begin(self, *topics: str) -> None:
         fields = self._ids() | {"Topics": [{"Name": one, "Partitions": [0]} for one in topics]}
