@@ -141,6 +141,7 @@ compat_suite(java 60 LONG PART proxy ARGUMENTS 4.4.0 ENVIRONMENT ${through_proxy
 compat_suite(manual 40 LONG PART clients ARGUMENTS test_clients)
 compat_suite(manual 30 LONG PART securing ARGUMENTS test_secured_cluster.RunningClusterTest)
 compat_suite(migrate 330 LONG)
+compat_suite(migrate 200 LONG PART older ARGUMENTS test_older_kafka)
 compat_suite(security 380 LONG ARGUMENTS test_security test_admin_tools test_token_endpoint
   test_clients.PythonTest test_clients.JavaTest test_clients.NodeTest test_clients.GoTest)
 compat_suite(security 45 LONG SANITIZED PART kerberos ARGUMENTS test_kerberos)

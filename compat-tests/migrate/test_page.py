@@ -62,6 +62,10 @@ class PageCase(unittest.TestCase):
             DOCS / "migrate.md",
         )
         self.page.add_kafka_tools()
+        self.page.add_program("gneiss", shlex.split(os.environ["COMPAT_BROKER"])[:1])
+        (self.folder / "admin.properties").touch()
+        theirs = self.cluster.brokers[KAFKA].place.folder / "server.properties"
+        (self.folder / "kafka.properties").write_text(theirs.read_text())
 
     def make_node(self, place: Place, flags: list[str]) -> Node:
         program = shlex.split(os.environ["COMPAT_BROKER"])
@@ -142,6 +146,7 @@ class SharedControllersTest(PageCase):
         follower = committed.Follower(self.cluster.bootstrap, [records.topic], PARTITIONS)
         self.addCleanup(follower.stop)
         kafka = self.cluster.brokers[KAFKA]
+        self.page.run(*self.page.commands("Check the cluster"))
         for command in self.steps("From Kafka to Gneiss"):
             if "unregister" in command:
                 kafka.stop()

@@ -21,6 +21,7 @@ class ManualTest(UpstreamCase):
             "central:9092": self.relay.address,
             "localhost:9092": self.local.bootstrap,
             "orders": self.topic,
+            "127.0.0.1:8080": "127.0.0.1:0",
         }
         self.page = Page(self.folder, words, DOCS / page)
         for tool in ("configs", "consumer-groups"):
