@@ -53,9 +53,10 @@ void AddUpstreamMetrics(UpstreamClient* client, MetricFamilies& out) {
   for (const auto& [name, topic] : LinkedTopicRows(client->metrics())) {
     const Labels labels{{"topic", name}};
     // Not omitted: a sum over topics or brokers would then be 0.
-    lag.Add(labels, topic.is_lag_known ? static_cast<double>(topic.lag_records)
-                                       : std::numeric_limits<double>::quiet_NaN());
-    lag_time.Add(labels, std::chrono::duration<double>(topic.lag_time).count());
+    constexpr double kUnknown = std::numeric_limits<double>::quiet_NaN();
+    const double seconds = std::chrono::duration<double>(topic.lag_time).count();
+    lag.Add(labels, topic.is_lag_known ? static_cast<double>(topic.lag_records) : kUnknown);
+    lag_time.Add(labels, topic.is_lag_known || seconds > 0 ? seconds : kUnknown);
     dropped.Add(labels, static_cast<double>(topic.dropped_records));
     doubtful.Add(labels, static_cast<double>(topic.doubtful_records));
     for (const auto& [reason, count] : topic.stopped_partitions) {
