@@ -35,6 +35,9 @@ SourceBroker DescribeSourceBroker(Cluster& cluster, std::int32_t id) {
   for (const auto& feature : response.supported_features) {
     if (feature.name == kMetadataFeature) broker.metadata_version_max = feature.max_version;
   }
+  for (const auto& feature : response.finalized_features) {
+    if (feature.name == kMetadataFeature) broker.metadata_version = feature.max_version_level;
+  }
   return broker;
 }
 

@@ -18,6 +18,8 @@ namespace {
 
 constexpr std::int16_t kMetadataVersionOf39 = 21;
 constexpr std::int16_t kFetchVersionOf21 = 10;
+// Below it, controllers do not serve DescribeCluster, by which a Gneiss broker finds them.
+constexpr std::int16_t kMetadataVersionOf37 = 19;
 
 // Each broker has its own.
 constexpr std::string_view kSettingsOfOneBroker[] = {
@@ -152,6 +154,11 @@ MigrationPlan PlanMigration(SourceCluster cluster) {
   if (way != MigrationWay::kMirrorMaker)
     block("Message format v0 or v1, which only MirrorMaker can move", cluster.old_format);
   if (way == MigrationWay::kReassignment) {
+    const auto is_low = [](const auto& one) {
+      return one.second.metadata_version < kMetadataVersionOf37;
+    };
+    if (std::ranges::any_of(cluster.brokers, is_low))
+      block("metadata.version is below 3.7, so run", {"kafka-features.sh upgrade --metadata 3.9"});
     block("Gneiss cannot read Kafka's remote segments, so mirror these topics",
           cluster.tiered_topics);
   } else {

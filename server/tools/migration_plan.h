@@ -16,6 +16,7 @@ struct SourceBroker {
   std::int16_t fetch_version_max = 0;
   std::int16_t metadata_version_max = 0;  // that it supports
   std::vector<ConfigEntry> configs{};
+  std::int16_t metadata_version = 0;  // finalized
 };
 
 struct SourceCluster {

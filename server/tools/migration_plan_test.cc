@@ -28,7 +28,8 @@ class MigrationPlanTest : public ::testing::Test {
   std::string Blockers() const { return FindingsText(PlanMigration(cluster_).blockers); }
   std::string Notes() const { return FindingsText(PlanMigration(cluster_).notes); }
 
-  SourceCluster cluster_{.brokers = {{1, {17, 21}}, {2, {17, 21}}, {3, {18, 27}}}};
+  SourceCluster cluster_{
+      .brokers = {{1, {17, 21, {}, 19}}, {2, {17, 21, {}, 19}}, {3, {18, 27, {}, 19}}}};
 };
 
 TEST_F(MigrationPlanTest, TheOldestBrokerDecidesTheWay) {
@@ -37,6 +38,12 @@ TEST_F(MigrationPlanTest, TheOldestBrokerDecidesTheWay) {
   EXPECT_EQ(ChooseWay(cluster_), MigrationWay::kMirror);
   cluster_.brokers[1].fetch_version_max = 8;
   EXPECT_EQ(ChooseWay(cluster_), MigrationWay::kMirrorMaker);
+}
+
+TEST_F(MigrationPlanTest, AnOldMetadataVersionHasToBeRaised) {
+  cluster_.brokers[1].metadata_version = 14;
+  EXPECT_EQ(ChooseWay(cluster_), MigrationWay::kReassignment);
+  EXPECT_TRUE(Blockers().contains("metadata.version is below 3.7"));
 }
 
 TEST_F(MigrationPlanTest, ABrokerThatJoinsGetsWhatTheMetadataLack) {
