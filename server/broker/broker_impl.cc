@@ -295,9 +295,6 @@ Status BrokerImpl::JoinOthers(std::optional<std::int64_t> clean_epoch) {
                                                        .clean_epoch = clean_epoch}));
   metadata_ = &cluster_->member();
   controller_ = &cluster_->controller();
-  GNEISS_ASSIGN_OR_RETURN(const PeerOptions to_brokers, ClusterNode::ToBrokers(config_));
-  GNEISS_RETURN_IF_ERROR(AdoptPeerSettings(config_, *metadata_->image(), engine_->metadata_log(),
-                                           DescribeOverNetwork(config_, to_brokers)));
   GNEISS_RETURN_IF_ERROR(cluster_->FindBlankReplicas(*engine_, *kept));
   metadata_->Subscribe([this](const MetadataImage& before, const MetadataImage& after) {
     preserved_checkpoint_.Follow(engine_->metadata_log(), before, after);

@@ -15,6 +15,7 @@
 #include "server/base/loops/work_queues.h"
 #include "server/cluster/controller/join_state.h"
 #include "server/cluster/member/clean_stop.h"
+#include "server/cluster/member/peer_settings.h"
 #include "server/cluster/member/stray_partitions.h"
 #include "server/net/client/peer_security.h"
 #include "server/replica/health/replica_plan.h"
@@ -55,6 +56,10 @@ Result<std::unique_ptr<ClusterNode>> ClusterNode::Join(const Parts& parts) {
                            .pause_detector = parts.pause_detector,
                            .to_brokers = OptionsFor(parts.config, "cluster-id", ways.to_brokers)}));
   TakeCleanStop(parts.config.log_dirs);  // the registration has another epoch now
+  const PeerOptions options =
+      OptionsFor(parts.config, "peer-settings", ways.to_brokers, member->cluster_id());
+  GNEISS_RETURN_IF_ERROR(AdoptPeerSettings(parts.config, *member->image(), parts.log,
+                                           DescribeOverNetwork(parts.config, options)));
   return std::unique_ptr<ClusterNode>(new ClusterNode(parts, std::move(member), ways));
 }
 
