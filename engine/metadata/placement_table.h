@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <filesystem>
 #include <functional>
 #include <memory>
 #include <span>
@@ -23,6 +24,8 @@ class PlacementTable {
   using Visitor = std::function<void(const format::PartitionRef&, const format::Placement&)>;
   static Status Load(rocksdb::DB& metadata, const Visitor& found);
   Status Load(const Visitor& found) const { return Load(metadata_.db(), found); }
+  // Of the metadata store at `path`, which nobody has open. Writes nothing.
+  static Status LoadReadOnly(const std::filesystem::path& path, const Visitor& found);
 
   // Durable when it returns: one fsync for all, and for what other threads record while an earlier
   // one lasts. Blocks.

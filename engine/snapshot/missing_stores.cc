@@ -2,45 +2,25 @@
 #include "engine/snapshot/missing_stores.h"
 
 #include <map>
-#include <memory>
 #include <string>
 
-#include <rocksdb/db.h>
-
-#include "engine/base/rocks_status.h"
 #include "engine/files/current_file.h"
 #include "engine/files/small_files.h"
 #include "engine/format/format.h"
 #include "engine/metadata/placement_table.h"
-#include "engine/rocks/rocks_logger.h"
-#include "engine/rocks/rocks_options.h"
 
 namespace gneiss::engine {
-namespace {
-
-Result<std::map<format::Placement, int>> CountPartitionsByStore(const std::filesystem::path& path) {
-  rocksdb::Options options = MetadataOptions();
-  options.create_if_missing = false;
-  options.info_log = std::make_shared<RocksLogger>("metadata");
-  rocksdb::DB* db = nullptr;
-  const rocksdb::Status opened = rocksdb::DB::OpenForReadOnly(options, path, &db);
-  const std::unique_ptr<rocksdb::DB> owner(db);
-  GNEISS_RETURN_IF_ERROR(FromRocks(opened, "open " + path.string()));
-  std::map<format::Placement, int> counts;
-  GNEISS_RETURN_IF_ERROR(PlacementTable::Load(
-      *db, [&counts](const auto&, const format::Placement& store) { ++counts[store]; }));
-  return counts;
-}
-
-}  // namespace
 
 Status CheckNoStoreIsMissing(const std::vector<std::filesystem::path>& data_dirs,
                              const std::filesystem::path& metadata_dir) {
-  const auto counts = CountPartitionsByStore(metadata_dir / format::kMetadataDirectory);
-  if (!counts) {
-    return Fail(counts.error().code,
+  std::map<format::Placement, int> counts;
+  const Status loaded = PlacementTable::LoadReadOnly(
+      metadata_dir / format::kMetadataDirectory,
+      [&counts](const auto&, const format::Placement& store) { ++counts[store]; });
+  if (!loaded) {
+    return Fail(loaded.error().code,
                 "The metadata, which name the broker's log directories, cannot be read (" +
-                    counts.error().detail + "). Copy damaged directories with cp -a.");
+                    loaded.error().detail + "). Copy damaged directories with cp -a.");
   }
   std::map<Uuid, std::filesystem::path> by_id;
   for (const std::filesystem::path& directory : data_dirs) {
@@ -48,7 +28,7 @@ Status CheckNoStoreIsMissing(const std::vector<std::filesystem::path>& data_dirs
     if (const auto id = format::ParseDirectoryId(text.value_or(""))) by_id[*id] = directory;
   }
   int elsewhere = 0;
-  for (const auto& [store, count] : *counts) {
+  for (const auto& [store, count] : counts) {
     const auto directory = by_id.find(store.directory_id);
     if (directory == by_id.end()) {
       elsewhere += count;
