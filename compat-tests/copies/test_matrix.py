@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""One test for each way to copy a topic."""
+"""Each way to copy a topic, or those that the regular expression COMPAT_WAYS finds."""
 
+import concurrent.futures
 import contextlib
 import os
 import pathlib
@@ -14,6 +15,24 @@ from model import CONFIGS_OF_WAYS, TOPICS
 from oracle import Oracle, documented_rows
 from ways import WAYS, Scene
 
+JOBS = 5  # they mostly wait for housekeeping
+
+
+def check(way: str) -> None:
+    folder = pathlib.Path(tempfile.mkdtemp(prefix="copies-", dir=os.environ["COMPAT_WORK_DIR"]))
+    try:
+        with contextlib.ExitStack() as stack:
+            scene = Scene(stack, folder)
+            copy = WAYS[way](scene)
+            scene.model.writer.stop()
+            Oracle(scene.model, copy, documented_rows()[way]).check()
+    except Exception as error:
+        for log in sorted(folder.glob("*/node-*/log")):
+            problems = re.findall(r"^[^I].*\n", log.read_text(errors="replace"), re.MULTILINE)
+            error.add_note(f"--- {log}\n{''.join(problems[-10:])}")
+        raise
+    shutil.rmtree(folder)
+
 
 class MatrixTest(unittest.TestCase):
     def test_the_manual_has_a_row_for_each_way(self) -> None:
@@ -26,22 +45,10 @@ class MatrixTest(unittest.TestCase):
         used = {name for configs in TOPICS.values() for name in configs if "gneiss." in name}
         self.assertEqual(documented, used | CONFIGS_OF_WAYS)
 
-    def check(self, way: str) -> None:
-        folder = pathlib.Path(tempfile.mkdtemp(prefix="copies-", dir=os.environ["COMPAT_WORK_DIR"]))
-        try:
-            with contextlib.ExitStack() as stack:
-                scene = Scene(stack, folder)
-                copy = WAYS[way](scene)
-                scene.model.writer.stop()
-                Oracle(scene.model, copy, documented_rows()[way]).check()
-        except Exception as error:
-            for log in sorted(folder.glob("*/node-*/log")):
-                problems = re.findall(r"^[^I].*\n", log.read_text(errors="replace"), re.MULTILINE)
-                error.add_note(f"--- {log}\n{''.join(problems[-10:])}")
-            raise
-        shutil.rmtree(folder)
-
-
-for name in WAYS:
-    test_name = "_".join(["test", *re.findall(r"\w+", name)])
-    setattr(MatrixTest, test_name, lambda self, way=name: self.check(way))
+    def test_ways(self) -> None:
+        chosen = [way for way in WAYS if re.search(os.environ.get("COMPAT_WAYS", ""), way)]
+        self.assertTrue(chosen)
+        with concurrent.futures.ProcessPoolExecutor(JOBS) as pool:
+            for way, checked in [(way, pool.submit(check, way)) for way in chosen]:
+                with self.subTest(way):
+                    checked.result()

@@ -146,8 +146,8 @@ def restore(scene: Scene) -> Copy:
     return Copy(scene.start("copy", flags=["--restore", "--take_over"]), written)
 
 
-def undo_deletion(scene: Scene, names: Mapping[str, str]) -> Copy:
-    brokers = scene.source()
+def undo_deletion(scene: Scene, size: int, names: Mapping[str, str]) -> Copy:
+    brokers = scene.source(size)
     brokers.call("DeleteTopics", 5, TopicNames=list(TOPICS), TimeoutMs=30_000)
     written = scene.model.writer.stop()
     for topic, name in names.items():
@@ -311,8 +311,8 @@ WAYS: dict[str, Callable[[Scene], Copy]] = {
     "snapshot": snapshot,
     "clone": clone,
     "restore": restore,
-    "undo": lambda scene: undo_deletion(scene, {topic: topic for topic in TOPICS}),
-    "undo --as": lambda scene: undo_deletion(scene, renamed()),
+    "undo": lambda scene: undo_deletion(scene, 1, {topic: topic for topic in TOPICS}),
+    "undo --as": lambda scene: undo_deletion(scene, 3, renamed()),
     "undo --expired": undo_expired,
     "undo --replaced": undo_replaced,
     "set-aside restore": set_aside_restore,

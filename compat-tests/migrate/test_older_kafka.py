@@ -221,9 +221,11 @@ class ReassignmentTest(OlderKafkaCase):
         for place in ours:
             join_files, start, *moves, unregister = self.steps("From Kafka to Gneiss", place)
             self.page.run(join_files)
-            self.assertNotIn(
-                "replaces this broker's default", self.start_ours(place, start).log_tail()
-            )
+            is_forgetful, own = place is not ours[0], self.folder / "server.properties"
+            if is_forgetful:
+                own.write_text(own.read_text().replace("log.retention.hours", "#"))
+            log = self.start_ours(place, start).log_tail()
+            self.assertEqual("replaces this broker's default" in log, is_forgetful)
         for command in moves:
             self.page.run(command)
             self.await_progress()
@@ -242,6 +244,8 @@ class ReassignmentTest(OlderKafkaCase):
                 retry_on=(AssertionError,),
             )
         self.assert_migrated(ours[0])
+        for place in ours:
+            self.assertNotIn("log start moved", (place.folder / "log").read_text())
 
 
 class MirrorTest(OlderKafkaCase):
