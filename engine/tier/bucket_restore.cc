@@ -39,9 +39,12 @@ Status RetryRestoreStep(const std::function<Status()>& step) {
   }
 }
 
-Status LoadForRestore(tier::PartitionBucket& bucket, PartitionBackup& backup) {
+Status LoadForRestore(tier::PartitionBucket& bucket, PartitionBackup& backup,
+                      bool may_rebuild = true) {
   bucket.SetRules({.now = Clock::System().WallMs()});
   GNEISS_ASSIGN_OR_RETURN(const bool is_rebuilt, tier::LoadAndCheck(bucket, backup.use));
+  if (is_rebuilt && !may_rebuild)
+    return Fail(Errc::kCorrupt, tier::ManifestKey(bucket.prefix()) + " is missing or outdated");
   if (bucket.manifest()->is_diverged)
     backup.problem = "its uploads had stopped, since the log had lost records";
   if (is_rebuilt)
@@ -182,7 +185,7 @@ Status BucketRestore::RestoreOne(Partition& partition) const {
   const auto log = std::static_pointer_cast<RocksPartitionLog>(partition.log);
   PartitionBackup& backup = partition.backup;
   tier::PartitionBucket bucket(*store_, tier::PartitionPrefix(backup.tp, backup.topic));
-  GNEISS_RETURN_IF_ERROR(LoadForRestore(bucket, backup));
+  GNEISS_RETURN_IF_ERROR(LoadForRestore(bucket, backup, partition.skips_lost_objects));
   const bool is_live = catalog_.content.topics.at(backup.topic).is_live;
   if (!is_live && !owns_ && bucket.manifest()->is_backup)
     GNEISS_RETURN_IF_ERROR(tier::AddUnstableObjects(bucket));

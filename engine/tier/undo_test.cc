@@ -127,16 +127,17 @@ TEST_F(UndoTest, NorDoesItReplaceTheBackupOfACompactedLog) {
   EXPECT_EQ(RestoreAgain(RestoreWithGap()), (Values{"a", "b", "c"}));
 }
 
-TEST_F(UndoTest, ARestoreThatRefusesGapsCanBeRepeated) {
+TEST_F(UndoTest, ARestoreThatRefusesLossesCanBeRepeated) {
   AppendTiered({"a", "b", "c"});
-  const std::filesystem::path lost = Objects()[1];
-  std::filesystem::rename(lost, away_ / "object");
   BucketRestore restore = BucketRestore::Open(bucket_, "url").value();
   BucketRestore::Partition partition{.log = copy_.log(),
                                      .backup = {tp_, {topic_id_}, RemoteUse::kBackup},
                                      .skips_lost_objects = false};
-  EXPECT_FALSE(restore.Restore({&partition, 1}));
-  std::filesystem::rename(away_ / "object", lost);
+  for (const std::filesystem::path& lost : {Objects()[1], ManifestPath()}) {
+    std::filesystem::rename(lost, away_ / "object");
+    EXPECT_FALSE(restore.Restore({&partition, 1})) << lost;
+    std::filesystem::rename(away_ / "object", lost);
+  }
   EXPECT_TRUE(restore.Restore({&partition, 1}));
   EXPECT_EQ(copy_.ReadBothTiers(), (Values{"a", "b", "c"}));
 }
