@@ -147,7 +147,9 @@ Status TieredPartition::Claim(const View& view) {
   if (!owner.Lists(role_.topic, role_.use))
     return Fail(Errc::kWouldBlock, "the catalog does not list the topic yet");
   const std::string key = ManifestKey(bucket_.prefix());
-  const bool is_taken_back = bucket_.has_manifest() && view.local.log_end > Offset(0) &&
+  // An empty log adopts a tier. A backup is claimed only once its log is being written.
+  const bool is_taken_back = bucket_.has_manifest() &&
+                             (is_backup() || view.local.log_end > Offset(0)) &&
                              manifest().owner.generation < owner.owner().generation;
   if (is_taken_back) GNEISS_RETURN_IF_ERROR(RevertTakeover(bucket_, *log_));
   if (is_taken_back || is_rebuilt) PadToLog(bucket_, *log_);
