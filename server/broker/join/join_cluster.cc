@@ -15,6 +15,7 @@
 #include <glog/logging.h>
 
 #include "engine/rebind/rebind.h"
+#include "protocol/base/backoff.h"
 #include "protocol/error_codes.h"
 #include "protocol/messages/allocate_producer_ids.h"
 #include "server/base/limits.h"
@@ -97,6 +98,7 @@ class Joining {
   Status CheckGroupTopic(const MetadataImage& cluster, const char* name, const char* setting,
                          std::int16_t wanted) const;
   Status CheckSettings(const MetadataImage& cluster);
+  Status ValidateTopics(const client::CreateTopics& request);
   Status MapTopics(const MetadataImage& cluster);
   Status CopyLink(const std::string& topic, const MetadataImage& cluster);
   Status CopyGroupConfigs(const MetadataImage& cluster);
@@ -278,6 +280,17 @@ Status Joining::CheckSettings(const MetadataImage& cluster) {
     request.topics.push_back(std::move(one));
   }
   if (request.topics.empty()) return {};
+  // A sole voter that has just started its quorum is fenced, and has not registered its features.
+  const bool may_change =
+      std::ranges::any_of(cluster.brokers(), [](const auto& one) { return one.second.fenced; });
+  const TimePoint deadline = Clock::System().Now() + std::chrono::seconds(may_change ? 10 : 0);
+  for (Backoff backoff(std::chrono::milliseconds(100), std::chrono::milliseconds(1000));;) {
+    Status accepted = ValidateTopics(request);
+    if (accepted || !may_change || !backoff.Sleep(deadline)) return accepted;
+  }
+}
+
+Status Joining::ValidateTopics(const client::CreateTopics& request) {
   GNEISS_ASSIGN_OR_RETURN(const auto response, channel_.Call(request, kJoinCallMax));
   for (const auto& topic : response) {
     const ErrorCode code = protocol::ErrorCodeFromWire(topic.error_code);
