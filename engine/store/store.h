@@ -160,8 +160,6 @@ class Store {
   void Erase(const format::PartitionRef& ref) EXCLUDES(mutex_);
 
   StoreHealth health() const;
-  // Whether it is writable, and so many more bytes would not leave its disk low on space.
-  bool HasRoomFor(std::uint64_t bytes) const;
   // As those of DiskGuard.
   bool CanStillTake(std::uint64_t bytes) const;
   bool is_tight() const;

@@ -52,11 +52,6 @@ StoreHealth Store::health() const {
   return health.error().code == Errc::kDiskFull ? StoreHealth::kDiskFull : StoreHealth::kFailed;
 }
 
-bool Store::HasRoomFor(std::uint64_t bytes) const {
-  return health() == StoreHealth::kWritable &&
-         (options_.disk == nullptr || options_.disk->HasRoomFor(bytes));
-}
-
 bool Store::CanStillTake(std::uint64_t bytes) const {
   return committer_->health() && (options_.disk == nullptr || options_.disk->CanStillTake(bytes));
 }
