@@ -244,7 +244,7 @@ class FaultInjectionTest : public ::testing::Test {
   }
 
   // Every offset is there once, in order, with the value that belongs there, and the producer's
-  // retry of the last batch is known for what it is.
+  // retry of the last batch is known for what it is. A clone does not know its source's producer.
   static void CheckPartition(PartitionLog& log, const Uuid& id, int partition,
                              const FaultTopics& topics, const Acknowledged& known) {
     SCOPED_TRACE(log.topic_partition().ToString());
@@ -270,6 +270,13 @@ class FaultInjectionTest : public ::testing::Test {
       const Uuid writer = topics.WriterOf(id, partition, offset);
       ASSERT_EQ(value, testing::FaultValue(writer, partition, offset));
       ++offset;
+    }
+    if (topics.WriterOf(id, partition, bases.back()) != id) {
+      for (const ActiveProducer& known_producer : log.ActiveProducers())
+        EXPECT_NE(known_producer.producer_id, ProducerId(7));
+      for (const SharedBytes& batch : view->batches)
+        ASSERT_NE(records::BatchHeader::Parse(batch.view())->producer_id, ProducerId(7));
+      return;
     }
     const testing::Values last(values.end() - (offsets.log_end - bases.back()), values.end());
     const auto retry = testing::AppendAndWait(

@@ -51,7 +51,7 @@ constexpr int kBatches = 30;  // per partition and load
 constexpr int kFilesToMerge = 24;
 constexpr std::size_t kDeletedPartition = 1;  // in which records are deleted
 constexpr std::size_t kCutPartition = 0;      // of which a clone holds less than its source
-constexpr std::size_t kBatchesCutOff = 2;     // the producer of the rest is still known
+constexpr std::size_t kBatchesCutOff = 2;
 constexpr int kLooksMax = 1000;
 constexpr std::chrono::milliseconds kMoveRetry{1};
 // Of each load the first batches go into memtables and the rest into segments, until the next look.
