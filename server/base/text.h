@@ -5,6 +5,7 @@
 #include <charconv>
 #include <concepts>
 #include <cstddef>
+#include <initializer_list>
 #include <iterator>
 #include <optional>
 #include <string>
@@ -27,6 +28,7 @@ template <std::size_t n>
 bool IsAmong(const std::string_view (&names)[n], std::string_view name) {
   return std::ranges::find(names, name) != std::end(names);
 }
+bool StartsWithAny(std::string_view text, std::initializer_list<std::string_view> prefixes);
 bool EqualsIgnoringCase(std::string_view a, std::string_view b);
 
 // The whole number that `text` is. None: it is something else, has more behind it, or does not fit.

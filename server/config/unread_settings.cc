@@ -11,55 +11,51 @@
 namespace gneiss::server {
 namespace {
 
-bool HasAnyPrefix(std::string_view name, std::initializer_list<std::string_view> prefixes) {
-  return std::ranges::any_of(prefixes, [name](auto prefix) { return name.starts_with(prefix); });
-}
-
 bool IsReadByProxy(std::string_view name, const Properties& properties) {
   constexpr std::string_view kAlwaysSet[] = {"broker.id", "log.dirs", "node.id", "process.roles"};
   if (IsAmong(kAlwaysSet, name)) return true;
   if (name == "console.access")
     return EqualsIgnoringCase(properties.Text("upstream.proxy.faults.enable", ""), "true");
-  if (HasAnyPrefix(name, {"upstream.cache.", "upstream.delete.", "upstream.groups",
-                          "upstream.max.request.size", "upstream.refresh.ms", "sasl.mechanism.",
-                          "sasl.oauthbearer.token.", "sasl.oauthbearer.client.", "ssl.allow.",
-                          "socket.connection.setup."}))
+  if (StartsWithAny(name, {"upstream.cache.", "upstream.delete.", "upstream.groups",
+                           "upstream.max.request.size", "upstream.refresh.ms", "sasl.mechanism.",
+                           "sasl.oauthbearer.token.", "sasl.oauthbearer.client.", "ssl.allow.",
+                           "socket.connection.setup."}))
     return false;
-  return HasAnyPrefix(name,
-                      {"upstream.", "listener", "advertised.listeners", "ssl.", "sasl.", "socket.",
-                       "max.connection", "connection", "config.providers", "java.security.",
-                       "gneiss.log.format", "gneiss.proxy.protocol.", "num.network.threads"});
+  return StartsWithAny(name,
+                       {"upstream.", "listener", "advertised.listeners", "ssl.", "sasl.", "socket.",
+                        "max.connection", "connection", "config.providers", "java.security.",
+                        "gneiss.log.format", "gneiss.proxy.protocol.", "num.network.threads"});
 }
 
 // A controller validates the configs of topics and groups against the brokers' defaults and limits.
 bool IsReadOnlyByBrokers(std::string_view name) {
-  return HasAnyPrefix(name, {"upstream.",
-                             "console.",
-                             "gneiss.share.",
-                             "gneiss.seed.",
-                             "gneiss.proxy.",
-                             "auto.create.topics.enable",
-                             "fetch.max.bytes",
-                             "group.initial.rebalance.",
-                             "log.cleaner.threads",
-                             "num.replica.fetchers",
-                             "offset.metadata.",
-                             "offsets.retention.",
-                             "max.incremental.fetch.",
-                             "log.cleaner.backoff.",
-                             "log.cleaner.dedupe.",
-                             "log.cleaner.io.",
-                             "log.retention.check.",
-                             "gneiss.remote.s3.",
-                             "schema.registry.",
-                             "producer.id.",
-                             "replica.",
-                             "transaction.max.timeout.ms",
-                             "transactional.id."});
+  return StartsWithAny(name, {"upstream.",
+                              "console.",
+                              "gneiss.share.",
+                              "gneiss.seed.",
+                              "gneiss.proxy.",
+                              "auto.create.topics.enable",
+                              "fetch.max.bytes",
+                              "group.initial.rebalance.",
+                              "log.cleaner.threads",
+                              "num.replica.fetchers",
+                              "offset.metadata.",
+                              "offsets.retention.",
+                              "max.incremental.fetch.",
+                              "log.cleaner.backoff.",
+                              "log.cleaner.dedupe.",
+                              "log.cleaner.io.",
+                              "log.retention.check.",
+                              "gneiss.remote.s3.",
+                              "schema.registry.",
+                              "producer.id.",
+                              "replica.",
+                              "transaction.max.timeout.ms",
+                              "transactional.id."});
 }
 
 bool IsReadOnlyInClusters(std::string_view name) {
-  return HasAnyPrefix(
+  return StartsWithAny(
       name, {"auto.leader.rebalance.", "broker.heartbeat.", "broker.session.",
              "leader.imbalance.check.", "num.replica.fetchers", "replica.fetch.", "replica.lag.",
              "replica.selector.", "initial.broker.", "sasl.mechanism.inter."});
@@ -94,8 +90,8 @@ std::string_view WhyUnread(std::string_view name, const BrokerConfig& config) {
   } else if (!config.has_broker_role && IsReadOnlyByBrokers(name)) {
     return "on a controller without the broker role";
   } else if (config.quorum && !config.controller &&
-             HasAnyPrefix(name, {"auto.leader.rebalance.", "leader.imbalance.check.",
-                                 "controller.quorum.election.", "controller.quorum.auto."})) {
+             StartsWithAny(name, {"auto.leader.rebalance.", "leader.imbalance.check.",
+                                  "controller.quorum.election.", "controller.quorum.auto."})) {
     return "on a broker without the controller role";
   } else if (!config.quorum && !config.controller && IsReadOnlyInClusters(name)) {
     return "while this broker is standalone";

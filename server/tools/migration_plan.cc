@@ -26,10 +26,6 @@ constexpr std::string_view kSettingsOfOneBroker[] = {
     "advertised.listeners", "broker.id", "broker.rack",  "listeners", "log.dir", "log.dirs",
     "metadata.log.dir",     "node.id",   "process.roles"};
 
-bool StartsWithAny(std::string_view text, std::initializer_list<std::string_view> prefixes) {
-  return std::ranges::any_of(prefixes, [text](auto prefix) { return text.starts_with(prefix); });
-}
-
 bool HasSetting(const SourceBroker& broker, std::string_view name) {
   const auto found = std::ranges::find(broker.configs, name, &ConfigEntry::name);
   return found != broker.configs.end() && !found->value.value_or("").empty();
@@ -50,7 +46,7 @@ bool NamesJavaPlugin(const ConfigEntry& entry) {
     return false;
   return std::ranges::any_of(Split(*entry.value, ','), [](std::string_view java_class) {
     return !Trim(java_class).empty() &&
-           !StartsWithAny(Trim(java_class), {"org.apache.kafka.", "kafka."});
+           !server::StartsWithAny(Trim(java_class), {"org.apache.kafka.", "kafka."});
   });
 }
 
@@ -65,12 +61,13 @@ bool IsNeeded(const ConfigEntry& entry, MigrationWay way) {
   const auto source = static_cast<ConfigSource>(entry.config_source);
   const bool shares_controllers = way == MigrationWay::kReassignment;
   if (shares_controllers && source == ConfigSource::kDefaultBroker) return false;
-  if (StartsWithAny(name, {"zookeeper.", "remote.log.", "rsm.config.", "rlmm.config."}) ||
+  if (server::StartsWithAny(name, {"zookeeper.", "remote.log.", "rsm.config.", "rlmm.config."}) ||
       (!shares_controllers && name.contains("controller.")))
     return false;
   // Other defaults have changed for reasons that no client sees.
   if (source == ConfigSource::kDefault &&
-      !StartsWithAny(name, {"log.message.timestamp.", "message.max.", "offsets.retention."}))
+      !server::StartsWithAny(name,
+                             {"log.message.timestamp.", "message.max.", "offsets.retention."}))
     return false;
   if (!entry.value) return entry.is_sensitive && source != ConfigSource::kDefault;
   const server::ConfigKey key = server::BrokerKeyOf(name);

@@ -6,6 +6,7 @@
 #include <span>
 #include <utility>
 
+#include "server/base/text.h"
 #include "server/config/config_schema.h"
 #include "server/config/copied_configs.h"
 #include "server/config/effective_config.h"
@@ -18,24 +19,24 @@ constexpr std::string_view kAlwaysCopiedConfigs[] = {
     "cleanup.policy",        "delete.retention.ms", "max.message.bytes", "message.timestamp.type",
     "min.compaction.lag.ms", "retention.bytes",     "retention.ms"};
 // These decide what consumers read, so upstream's broker settings for them count too.
-constexpr std::string_view kInheritedConfigPrefixes[] = {"compression.", "max.", "message.",
-                                                         "min.cleanable."};
+bool IsInheritedConfig(std::string_view name) {
+  return StartsWithAny(name, {"compression.", "max.", "message.", "min.cleanable."});
+}
+
 // These refer to upstream's schema registry and files.
-constexpr std::string_view kForeignConfigPrefixes[] = {"confluent.", "internal."};
+bool IsForeignConfig(std::string_view name) {
+  return StartsWithAny(name, {"confluent.", "internal."});
+}
 
 bool IsAlwaysCopied(std::string_view config) {
   return std::ranges::count(kAlwaysCopiedConfigs, config) > 0;
-}
-
-bool HasConfigPrefix(std::string_view name, std::span<const std::string_view> prefixes) {
-  return std::ranges::any_of(prefixes, [name](auto prefix) { return name.starts_with(prefix); });
 }
 
 bool IsValidForCopy(const std::string& name, const std::string& value, std::size_t replicas,
                     bool has_bucket) {
   constexpr std::size_t kValueBytesMax = 64, kTopicNameBytesMax = 249;
   const ConfigKey* const key = FindTopicKey(name);
-  if (key == nullptr || HasConfigPrefix(name, kForeignConfigPrefixes)) return false;
+  if (key == nullptr || IsForeignConfig(name)) return false;
   const ConfigScope scope = ScopeOfTopicConfig(name);
   if (scope != ConfigScope::kRecords && (scope != ConfigScope::kBackup || !has_bucket))
     return false;
@@ -77,7 +78,7 @@ ConfigCopy CopiedConfigs(const protocol::DescribeConfigsResponse::DescribeConfig
   for (const DescribedConfig& config : configs) {
     const auto source = static_cast<ConfigSource>(config.config_source);
     const bool is_inherited = (source != ConfigSource::kDefault || DiffersFromDefault(config)) &&
-                              HasConfigPrefix(config.name, kInheritedConfigPrefixes);
+                              IsInheritedConfig(config.name);
     if (source != ConfigSource::kTopic && !is_inherited && !IsAlwaysCopied(config.name)) continue;
     if (config.value && IsValidForCopy(config.name, *config.value, replicas, has_bucket)) {
       copy.copied[config.name] = *config.value;
