@@ -8,6 +8,7 @@
 #include <string>
 #include <thread>
 
+#include "engine/api/await_log.h"
 #include "engine/testing/await_reserve.h"
 #include "engine/testing/comes_true.h"
 #include "engine/testing/fault_file_system.h"
@@ -236,6 +237,32 @@ TEST(HeadroomBudgetTest, EachClassLeavesRoomForTheNextAndNoneFillsTheDisk) {
       EXPECT_TRUE(budget.Take(Headroom::kUnblocking, kBatch));
     }
   }
+}
+
+TEST_F(DiskGuardTest, ACopyWaitsForCompressionUnlessItsLeaderWaitsForIt) {
+  Append({"second"});
+  const ReadView second = Read(Offset(1), {1 << 20, Offset(2)}).value();
+  const SharedBytes batch = SharedBytes::CopyOf(second.batches.front().view());
+  const LeaderEpoch epoch(1);
+  config_.compression_lag_ms = 0;
+  log_->SetConfig(config_);
+  ASSERT_TRUE(log_->BecomeFollower(epoch));
+  ASSERT_TRUE(AwaitLog(
+      [&](auto done) { log_->TruncateFullyAndStartAt(epoch, Offset(1), std::move(done)); }));
+  disk().SetLimit(disk().UsedBytes() + 4 * kMegabyte);
+  WaitFor([this] { return store().is_tight(); });
+  const std::jthread compressor([this](const std::stop_token& stop) {
+    while (!stop.stop_requested()) store().NoteCompression();
+  });
+  WaitFor([this] { return store().AwaitsCompression(); });
+  const auto fetch = [&] {
+    return AwaitLog([&](auto done) { log_->AppendFetched(epoch, {batch}, std::move(done)); });
+  };
+  const Status refused = fetch();
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code, Errc::kResourceExhausted);
+  log_->ReplicatedTo(epoch, Offset(1));
+  EXPECT_TRUE(fetch());
 }
 
 }  // namespace

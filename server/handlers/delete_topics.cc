@@ -137,9 +137,17 @@ void RefuseReturningCopies(const RequestContext& ctx, const MetadataImage& image
   });
 }
 
-// After any other error the topic may still be deleted, by this request or by another.
-std::vector<std::string> RefusedNames(const MetadataImage& image,
-                                      const protocol::DeleteTopicsResponse& response) {
+boost::asio::awaitable<void> AwaitBackupJob(RequestContext& ctx, std::function<bool()> is_over) {
+  while (!is_over()) {
+    boost::asio::steady_timer timer(ctx.executor(), std::chrono::milliseconds(5));
+    co_await timer.async_wait(boost::asio::use_awaitable);
+  }
+}
+
+}  // namespace
+
+std::vector<std::string> RefusedDeletions(const MetadataImage& image,
+                                          const protocol::DeleteTopicsResponse& response) {
   using enum ErrorCode;
   constexpr ErrorCode kRefusals[] = {kTopicDeletionDisabled,    kInvalidRequest,
                                      kPolicyViolation,          kThrottlingQuotaExceeded,
@@ -154,15 +162,6 @@ std::vector<std::string> RefusedNames(const MetadataImage& image,
   }
   return names;
 }
-
-boost::asio::awaitable<void> AwaitBackupJob(RequestContext& ctx, std::function<bool()> is_over) {
-  while (!is_over()) {
-    boost::asio::steady_timer timer(ctx.executor(), std::chrono::milliseconds(5));
-    co_await timer.async_wait(boost::asio::use_awaitable);
-  }
-}
-
-}  // namespace
 
 boost::asio::awaitable<DeleteTopicsHandler::Response> DeleteTopicsHandler::Handle(
     RequestContext& ctx, Request request) {
@@ -193,7 +192,7 @@ boost::asio::awaitable<DeleteTopicsHandler::Response> DeleteTopicsHandler::Handl
     ctx.Pause(quota.pause());
   }
   if (backup != nullptr)
-    co_await AwaitBackupJob(ctx, backup->CancelDeletion(RefusedNames(*image, response)));
+    co_await AwaitBackupJob(ctx, backup->CancelDeletion(RefusedDeletions(*image, response)));
   std::ranges::move(hidden.responses, std::back_inserter(response.responses));
   co_return response;
 }

@@ -2,9 +2,12 @@
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
+#include <string>
+#include <vector>
 
 #include "protocol/api_keys.h"
 #include "protocol/messages/delete_topics.h"
+#include "server/metadata/metadata_image.h"
 #include "server/net/dispatch/request_context.h"
 #include "server/net/dispatch/version_range.h"
 
@@ -21,5 +24,10 @@ struct DeleteTopicsHandler {
   using Response = protocol::DeleteTopicsResponse;
   static boost::asio::awaitable<Response> Handle(RequestContext& ctx, Request request);
 };
+
+// The topics that stay for certain. After any other error a topic may still be deleted, by this
+// request or by another.
+std::vector<std::string> RefusedDeletions(const MetadataImage& image,
+                                          const protocol::DeleteTopicsResponse& response);
 
 }  // namespace gneiss::server

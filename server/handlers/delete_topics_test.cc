@@ -126,5 +126,20 @@ TEST(DeleteTopicsConfigTest, DeletionThatIsSwitchedOffHasACodeFromVersionThree) 
   EXPECT_EQ(Metadata(client, {ByName("orders")}).topics.at(0).error_code, 0);
 }
 
+TEST_F(DeleteTopicsTest, ATimeoutIsNoRefusal) {
+  DeleteTopicsResponse response;
+  for (const auto& [name, code] : {std::pair{"refused", ErrorCode::kPolicyViolation},
+                                   {"unknown", ErrorCode::kRequestTimedOut},
+                                   {"moved", ErrorCode::kNotController},
+                                   {"deleted", ErrorCode::kNone}}) {
+    CreateTopic(client_, name, 1);
+    auto& result = response.responses.emplace_back();
+    result.name = name;
+    result.error_code = ToWire(code);
+  }
+  EXPECT_THAT(RefusedDeletions(*broker_.broker().metadata().image(), response),
+              ::testing::ElementsAre("refused"));
+}
+
 }  // namespace
 }  // namespace gneiss::server

@@ -109,7 +109,8 @@ class JoinClusterTest : public ::testing::Test {
     for (const auto& topic : request.topics) {
       auto& checked = response.topics.emplace_back();
       checked.name = topic.name;
-      checked.error_code = validation_;
+      checked.error_code =
+          refusals_left_-- > 0 ? ToWire(ErrorCode::kInvalidConfig) : validation_.load();
       checked.error_message = "Unknown topic config name: such.ms";
     }
     return response;
@@ -185,6 +186,7 @@ class JoinClusterTest : public ::testing::Test {
   Uuid old_id_;
   std::atomic<bool> refuses_ids_ = false;
   std::atomic<std::int16_t> validation_ = 0;
+  std::atomic<int> refusals_left_ = 0;
   std::atomic<std::int64_t> next_id_ = 0;
   mutable Mutex mutex_;
   std::vector<CreateTopicsRequest::CreatableTopic> created_ GUARDED_BY(mutex_);
@@ -232,6 +234,17 @@ TEST_F(JoinClusterTest, AnOpenTransactionIsRefused) {
 TEST_F(JoinClusterTest, ASettingThatTheClusterDoesNotKnowIsRefused) {
   validation_ = ToWire(ErrorCode::kInvalidConfig);
   EXPECT_THAT(Refusal(), HasSubstr("rejects topic orders: Unknown topic config name"));
+}
+
+TEST_F(JoinClusterTest, ARefusalIsRetriedWhileABrokerHasYetToRegisterItsFeatures) {
+  protocol::RegisterBrokerRecord starting;
+  starting.broker_id = 1;
+  starting.fenced = true;
+  quorum_.Write({starting});
+  refusals_left_ = 2;
+  alone_.Stop();
+  const Status joined = Join();
+  EXPECT_TRUE(joined) << joined.error().detail;
 }
 
 // Some would come from the cluster, and some have come from the broker alone.
