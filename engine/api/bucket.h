@@ -111,6 +111,14 @@ struct PartitionBackup {
   std::int32_t open_transactions = 0;  // at the topic's deletion; an undo aborts them
 };
 
+// Offsets that a copy from the bucket lacks, although its source had them.
+struct MissingRange : BackupRange {
+  bool was_uploaded = false;  // and its objects are lost
+};
+// The comparison of a restore and of an undo with their source, by offset. It is complete only if
+// `backup` has no problem.
+std::vector<MissingRange> CompareWithSource(const PartitionBackup& backup);
+
 // How much of each object a check reads.
 enum class CheckDepth : std::uint8_t { kListing, kTails, kAllBytes };
 
@@ -149,6 +157,8 @@ Status RemoveDeletionNote(ObjectStore& store, const std::string& name, const Rem
 // Those of all brokers as one. Nothing if none is intact.
 Result<std::optional<DeletionNote>> ReadDeletionNotes(ObjectStore& store, const std::string& name,
                                                       const RemoteTopicId& topic);
+// Sets the log end that the partition had at its deletion. It is a problem if that is unknown.
+void ApplyDeletionNote(const DeletionNote& note, PartitionBackup& backup);
 
 // A broker writes this regularly, as a sign of life and so that a restore knows what it lacks.
 struct BrokerReport {
@@ -199,6 +209,7 @@ class BucketRestore {
                const std::function<void(std::size_t)>& work) const;
   Status InspectOne(PartitionBackup& backup, CheckDepth depth, bool for_undo) const;
   Status RestoreOne(Partition& partition) const;
+  Status ApplyDeletionNotes(std::span<Partition> partitions) const;
 
   std::shared_ptr<ObjectStore> store_;
   std::function<std::uint64_t()> downloaded_bytes_;

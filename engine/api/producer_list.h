@@ -23,6 +23,8 @@ Result<std::vector<ActiveProducer>> ListProducers(const PartitionLog& log,
 bool HasColdProducers(const PartitionLog& log);
 // Those in memory.
 std::vector<ActiveProducer> CachedProducers(const PartitionLog& log);
+// The producers whose open transaction has begun below `offset`.
+std::vector<ActiveProducer> TransactionsOpenAt(const PartitionLog& log, Offset offset);
 
 // Whether an append of this producer would read the state of cold producers, under the log's mutex.
 bool AppendReadsProducers(const PartitionLog& log, ProducerId id);

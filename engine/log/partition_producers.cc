@@ -112,6 +112,14 @@ std::vector<ActiveProducer> CachedProducers(const PartitionLog& log) {
   return *ListProducers(log, {.count_max = 0});
 }
 
+std::vector<ActiveProducer> TransactionsOpenAt(const PartitionLog& log, Offset offset) {
+  std::vector<ActiveProducer> open = CachedProducers(log);
+  std::erase_if(open, [offset](const ActiveProducer& one) {
+    return one.current_txn_start_offset == kNoOffset || one.current_txn_start_offset >= offset;
+  });
+  return open;
+}
+
 Result<std::vector<ActiveProducer>> ListProducers(const PartitionLog& log,
                                                   const ColdProducerRange& range) {
   const auto* const rocks = dynamic_cast<const RocksPartitionLog*>(&log);

@@ -54,7 +54,7 @@ Status BackupDownload::AppendBlock(const ObjectTail::Block& block,
   Offset next = from;
   std::set<ProducerId> unrenamed;  // 0.5.0 has begun the import within their transactions
   if (plan_.is_import) {
-    for (const ActiveProducer& producer : OpenTransactions())
+    for (const ActiveProducer& producer : TransactionsOpenAt(log_, log_end()))
       unrenamed.insert(producer.producer_id);
   }
   for (SharedBytes& batch : std::exchange(batches, {})) {
@@ -88,9 +88,7 @@ LeaderEpoch BackupDownload::EpochOfGap(Offset offset) const {
 Status BackupDownload::SkipTo(Offset end) {
   const Offset begin = log_end();
   if (begin >= end) return {};
-  if (end > plan_.refuses_gaps_from)
-    return Fail(Errc::kCorrupt, "the bucket lacks the offsets " + std::to_string(begin.value()) +
-                                    "-" + std::to_string(end.value() - 1));
+  if (end > plan_.refuses_gaps_from) return RefuseGap({begin, end});
   AddGap(gaps_, {begin, end});
   GNEISS_RETURN_IF_ERROR(EndTransactions(begin, end));
   while (log_end() < end) {
@@ -100,18 +98,16 @@ Status BackupDownload::SkipTo(Offset end) {
   return {};
 }
 
-std::vector<ActiveProducer> BackupDownload::OpenTransactions() const {
-  std::vector<ActiveProducer> open = CachedProducers(log_);
-  std::erase_if(open, [](const auto& one) { return one.current_txn_start_offset == kNoOffset; });
-  return open;
+Status RefuseGap(BackupRange gap) {
+  return Fail(Errc::kCorrupt, "the bucket lacks the offsets " + std::to_string(gap.begin.value()) +
+                                  "-" + std::to_string(gap.end.value() - 1));
 }
 
 // All had ended before their upload, and the object with their last records lists those that were
 // aborted. In a gap these come first, as it has room for the markers that it has lost. Without a
 // marker there, the producer's next one would decide.
 Status BackupDownload::EndTransactions(Offset at, std::optional<Offset> gap_end) {
-  std::vector<ActiveProducer> open = OpenTransactions();
-  std::erase_if(open, [at](const auto& one) { return one.current_txn_start_offset >= at; });
+  std::vector<ActiveProducer> open = TransactionsOpenAt(log_, at);
   if (open.empty()) return {};
   const auto above = std::ranges::lower_bound(plan_.objects, at, {}, &RemoteObject::begin);
   GNEISS_ASSIGN_OR_RETURN(const auto tail, bucket_.ReadLastTail({plan_.objects.begin(), above}));

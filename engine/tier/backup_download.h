@@ -9,6 +9,9 @@
 
 namespace gneiss::engine::tier {
 
+// The error of a download that must not skip lost objects: kCorrupt.
+Status RefuseGap(BackupRange gap);
+
 // BackupDownload appends the batches of objects to a log, from its end on. What is lost becomes a
 // gap. Transactions that are open at a gap or at the end get the markers that they had. Blocks.
 // Threads: one.
@@ -32,7 +35,6 @@ class BackupDownload {
  private:
   Offset log_end() const { return log_.GetTierView().local.log_end; }
   LeaderEpoch EpochOfGap(Offset offset) const;
-  std::vector<ActiveProducer> OpenTransactions() const;
   Status AppendBlock(const ObjectTail::Block& block, std::vector<SharedBytes> batches);
   Status SkipTo(Offset end);
   Status EndTransactions(Offset at, std::optional<Offset> gap_end);

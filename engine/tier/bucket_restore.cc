@@ -7,6 +7,7 @@
 #include "engine/api/bucket.h"
 #include "engine/files/small_files.h"
 #include "engine/tier/adoption.h"
+#include "engine/tier/backup_download.h"
 #include "engine/tier/broker_reports.h"
 #include "engine/tier/bucket_owner.h"
 #include "engine/tier/manifest_check.h"
@@ -56,10 +57,7 @@ Status LoadForRestore(tier::PartitionBucket& bucket, PartitionBackup& backup,
 
 Status CheckNothingIsLost(const tier::Manifest& manifest) {
   const auto lost = std::ranges::find_if(manifest.objects, &tier::RemoteObject::is_lost);
-  if (lost == manifest.objects.end()) return {};
-  return Fail(Errc::kCorrupt, "the bucket lacks the offsets " +
-                                  std::to_string(lost->begin.value()) + "-" +
-                                  std::to_string(lost->end.value() - 1));
+  return lost == manifest.objects.end() ? Status() : tier::RefuseGap({lost->begin, lost->end});
 }
 
 // The bucket may get these records back, and the log never will. So they must not be uploaded
@@ -78,6 +76,13 @@ Status NoteGaps(tier::PartitionBucket& bucket, const std::vector<BackupRange>& g
 }
 
 }  // namespace
+
+std::vector<MissingRange> CompareWithSource(const PartitionBackup& backup) {
+  std::vector<MissingRange> missing;
+  for (const BackupRange& gap : backup.gaps) missing.push_back({gap, /*was_uploaded=*/true});
+  if (backup.log_end > backup.stored.end) missing.push_back({{backup.stored.end, backup.log_end}});
+  return missing;
+}
 
 Result<BucketRestore> BucketRestore::Open(std::shared_ptr<ObjectStore> store, std::string url,
                                           std::chrono::milliseconds patience) {
@@ -175,10 +180,26 @@ Status BucketRestore::Restore(std::span<Partition> partitions) const {
           Fail(done.error().code, partitions[i].backup.tp.ToString() + ": " + done.error().detail);
   });
   GNEISS_RETURN_IF_ERROR(first);
+  GNEISS_RETURN_IF_ERROR(ApplyDeletionNotes(partitions));
   // In a volume that was unmounted meanwhile, all manifests would have been missing.
   GNEISS_ASSIGN_OR_RETURN(const tier::StoredCatalog after, tier::ReadCatalog(*store_, url_));
   if (after.catalog.head.owner == catalog_.head.owner) return {};
   return Fail(Errc::kStorage, "the catalog of " + url_ + " was removed or taken over meanwhile");
+}
+
+Status BucketRestore::ApplyDeletionNotes(std::span<Partition> partitions) const {
+  std::map<RemoteTopicId, DeletionNote> notes;
+  for (Partition& partition : partitions) {
+    const RemoteTopicId& id = partition.backup.topic;
+    const CatalogTopic& topic = catalog_.content.topics.at(id);
+    if (topic.is_live) continue;
+    if (!notes.contains(id)) {
+      GNEISS_ASSIGN_OR_RETURN(const auto note, ReadDeletionNotes(*store_, topic.name, id));
+      notes[id] = note.value_or(DeletionNote());
+    }
+    ApplyDeletionNote(notes[id], partition.backup);
+  }
+  return {};
 }
 
 Status BucketRestore::RestoreOne(Partition& partition) const {

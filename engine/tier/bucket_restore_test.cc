@@ -221,6 +221,31 @@ TEST_F(BucketRestoreTest, ATakeBackReplacesOnlyTheOtherOwnersRecords) {
   EXPECT_EQ(third.ReadBothTiers(), (Values{"a", "b"}));
 }
 
+// As it is while its first append is in flight.
+TEST_F(BucketRestoreTest, AnEmptyLogTakesItsBackupBackToo) {
+  policy_.delete_delay = std::chrono::days(1);
+  BackUp(false);
+  ASSERT_TRUE(Publish());
+  Append({"gives it a column family"});
+  const LeaderEpoch epoch(++epoch_);
+  ASSERT_TRUE(log_->BecomeFollower(epoch));
+  ASSERT_TRUE(AwaitLog(
+      [&](auto done) { log_->TruncateFullyAndStartAt(epoch, Offset(0), std::move(done)); }));
+  ASSERT_TRUE(Restore(true));
+  other_.membership_.owner->generation = 1;
+  ASSERT_TRUE(other_.owner_->Follow(other_.membership_));
+  other_.AppendTiered({"drill", "more"});
+  membership_.owner->generation = 2;
+  CloseTier();
+  OpenTier();
+  Tier();
+  AppendTiered({"b"});
+  testing::TierReplica third(*this);
+  third.UseAsBackup();
+  ASSERT_TRUE(third.Restore(false));
+  EXPECT_EQ(third.ReadBothTiers(), Values{"b"});
+}
+
 TEST_F(BucketRestoreTest, AnImportOfExpiredRecordsGoesOnUnderTheNextLeader) {
   policy_.delete_delay = std::chrono::days(1);
   BackUp(false);

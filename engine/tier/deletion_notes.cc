@@ -43,4 +43,11 @@ Result<std::optional<DeletionNote>> ReadDeletionNotes(ObjectStore& store, const 
   return all;
 }
 
+void ApplyDeletionNote(const DeletionNote& note, PartitionBackup& backup) {
+  const auto end = note.log_ends.find(backup.tp.partition);
+  backup.log_end = end == note.log_ends.end() ? kNoOffset : end->second;
+  if (backup.log_end == kNoOffset)
+    backup.problem = "its leader did not reach the bucket before the deletion";
+}
+
 }  // namespace gneiss::engine

@@ -99,10 +99,8 @@ Result<bool> PartitionUploader::Repair() {
 Status PartitionUploader::AddUnstable() {
   const Offset end = view_.local.high_watermark;
   open_.emplace();
-  for (const ActiveProducer& producer : CachedProducers(log_)) {
-    const Offset first = producer.current_txn_start_offset;
-    if (first != kNoOffset && first < end) open_->push_back({producer.producer_id, first, end});
-  }
+  for (const ActiveProducer& producer : TransactionsOpenAt(log_, end))
+    open_->push_back({producer.producer_id, producer.current_txn_start_offset, end});
   while (true) {
     GNEISS_ASSIGN_OR_RETURN(const bool has_batch, HasBatchBefore(end));
     if (!has_batch) return {};

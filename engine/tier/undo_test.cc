@@ -142,5 +142,54 @@ TEST_F(UndoTest, ARestoreThatRefusesLossesCanBeRepeated) {
   EXPECT_EQ(copy_.ReadBothTiers(), (Values{"a", "b", "c"}));
 }
 
+TEST_F(UndoTest, AnUploadOutlastsTheTransactionsThatAreOpenAtItsStart) {
+  AppendBehindOpenTransaction();
+  Tier();
+  const BackupRequest request{.kind = BackupRequest::Kind::kUpload,
+                              .unstable = BackupRequest::Unstable::kAwaited};
+  tier::TieredPartition::Cursor cursor;
+  EXPECT_FALSE(partition_->Serve(request, cursor, clock_.WallMs()).value());
+  clock_.Advance(120'000);
+  EXPECT_FALSE(partition_->Serve(request, cursor, clock_.WallMs()).value());
+  Append({"overlaps"}, {.producer_id = 9, .transactional = true});
+  Append(testing::MarkerOf(records::ControlType::kCommit, open_));
+  EXPECT_TRUE(partition_->Serve(request, cursor, clock_.WallMs()).value());
+}
+
+TEST_F(UndoTest, OnlyTheLastUploadOfADelayTopicDoesNotWaitForItsTarget) {
+  partition_.emplace(
+      tier::TieredPartition::Services{.store = bucket_,
+                                      .cache = cache_,
+                                      .owner = *owner_,
+                                      .clock = clock_,
+                                      .upload_interval = upload_interval_,
+                                      .upload_topic = [](const std::string&) -> Status {
+                                        return Fail(Errc::kStorage, "it is offline");
+                                      }},
+      log(), tier::RemoteRoleOf(*log(), log()->GetTierView()));
+  partition_->SetPolicy({.delay_target = "jobs"});
+  Append({"timer"});
+  EXPECT_FALSE(TryTier());
+  EXPECT_EQ(partition_->Describe().stored.end, Offset(0));
+  const BackupRequest last{.kind = BackupRequest::Kind::kUpload,
+                           .unstable = BackupRequest::Unstable::kUploaded};
+  EXPECT_EQ(Serve(last).stored.end, Offset(1));
+}
+
+TEST_F(UndoTest, ARestoreOfADeletedTopicIsComparedWithItsDeletionNote) {
+  AppendTiered({"a"});
+  update_.content.topics.at({topic_id_}).is_live = false;
+  ASSERT_TRUE(Publish());
+  EXPECT_NE(copy_.Restore(false).value().problem, "");
+  ASSERT_TRUE(WriteDeletionNote(*bucket_, tp_.topic, {topic_id_}, BrokerId(1),
+                                {.log_ends = {{tp_.partition, Offset(3)}}}));
+  const PartitionBackup restored = copy_.Restore(false).value();
+  EXPECT_EQ(restored.problem, "");
+  const std::vector<MissingRange> missing = CompareWithSource(restored);
+  ASSERT_EQ(missing.size(), 1U);
+  EXPECT_EQ(missing[0], (BackupRange{Offset(1), Offset(3)}));
+  EXPECT_FALSE(missing[0].was_uploaded);
+}
+
 }  // namespace
 }  // namespace gneiss::engine

@@ -48,6 +48,7 @@ ConfigMap ConfigsOfUndo(ConfigMap configs, const engine::UndoSource& source, boo
 }
 
 void AddDeletionNote(const std::optional<engine::DeletionNote>& note,
+                     std::vector<engine::PartitionBackup>& partitions,
                      protocol::BackupResponse& plan) {
   if (!note || std::cmp_less(note->coordinators.size(), note->coordinator_count))
     plan.problems.emplace_back(
@@ -55,13 +56,10 @@ void AddDeletionNote(const std::optional<engine::DeletionNote>& note,
         "records may be missing");
   if (!note) return;
   plan.replication_factor = note->replication_factor;
-  for (auto& one : plan.partitions) {
-    const auto end = note->log_ends.find(PartitionId(one.partition));
-    if (end == note->log_ends.end()) {
-      one.problem = "its leader did not reach the bucket before the deletion";
-    } else if (end->second.value() > one.end_offset) {
-      one.gaps.push_back({one.end_offset, end->second.value()});
-    }
+  for (engine::PartitionBackup& one : partitions) {
+    engine::ApplyDeletionNote(*note, one);
+    const std::vector<engine::MissingRange> missing = engine::CompareWithSource(one);
+    one.gaps.assign(missing.begin(), missing.end());
   }
   std::set<std::string> groups;
   for (const auto& one : note->offsets) groups.insert(one.group);
@@ -101,8 +99,7 @@ Result<protocol::BackupResponse> PlanUndo(const MetadataImage& image,
   if (candidates.size() != 1) return plan;
   const engine::CatalogTopic& topic = topics.at(candidates.front());
   engine::UndoSource source{topic.name, candidates.front(), kind};
-  GNEISS_ASSIGN_OR_RETURN(const auto partitions, InspectSource(bucket, source.topic));
-  AddPartitions(partitions, plan);
+  GNEISS_ASSIGN_OR_RETURN(auto partitions, InspectSource(bucket, source.topic));
   for (const engine::PartitionBackup& one : partitions) {
     if (kind == UndoKind::kExpired) source.ends.push_back(one.stored.begin);
   }
@@ -112,8 +109,9 @@ Result<protocol::BackupResponse> PlanUndo(const MetadataImage& image,
   if (is_deleted_topic) {
     GNEISS_ASSIGN_OR_RETURN(const auto note,
                             engine::ReadDeletionNotes(*tier.store(), topic.name, source.topic));
-    AddDeletionNote(note, plan);
+    AddDeletionNote(note, partitions, plan);
   }
+  AddPartitions(partitions, plan);
   GNEISS_ASSIGN_OR_RETURN(const auto listed, remote::ReadListedTopic(topic));
   for (const auto& [name, value] : ConfigsOfUndo(listed.configs, source, !is_deleted_topic))
     plan.configs.push_back({name, value});

@@ -35,18 +35,19 @@ std::string AgeText(TimestampMs time) {
 
 // Returns whether the partition is known to be complete.
 bool ReportPartition(const engine::PartitionBackup& backup) {
-  for (const engine::BackupRange& gap : backup.gaps)
-    LOG(WARNING) << "restore: a gap, since objects are lost partition=" << backup.tp
-                 << " offsets=" << gap.begin << '-' << gap.end - 1;
-  const bool is_stale = backup.log_end > backup.stored.end;
-  LOG_IF(WARNING, is_stale) << "restore: stale, since records were not uploaded partition="
-                            << backup.tp << " offsets=" << backup.stored.end << '-'
-                            << backup.log_end - 1 << " last_upload="
-                            << (backup.uploaded_at == kNoTimestamp ? "never"
-                                                                   : AgeText(backup.uploaded_at));
+  const std::vector<engine::MissingRange> missing = engine::CompareWithSource(backup);
+  for (const engine::MissingRange& range : missing) {
+    LOG_IF(WARNING, range.was_uploaded)
+        << "restore: a gap, since objects are lost partition=" << backup.tp
+        << " offsets=" << range.begin << '-' << range.end - 1;
+    LOG_IF(WARNING, !range.was_uploaded)
+        << "restore: stale, since records were not uploaded partition=" << backup.tp
+        << " offsets=" << range.begin << '-' << range.end - 1 << " last_upload="
+        << (backup.uploaded_at == kNoTimestamp ? "never" : AgeText(backup.uploaded_at));
+  }
   LOG_IF(WARNING, !backup.problem.empty())
       << "restore: may be stale partition=" << backup.tp << ": " << backup.problem;
-  return backup.gaps.empty() && !is_stale && backup.problem.empty();
+  return missing.empty() && backup.problem.empty();
 }
 
 class BrokerRestore {
