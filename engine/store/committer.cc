@@ -13,6 +13,7 @@
 #include "engine/base/rocks_status.h"
 #include "engine/store/segment_indexer.h"
 #include "protocol/base/disk_wait.h"
+#include "protocol/base/process_limits.h"
 #include "protocol/base/thread_name.h"
 
 // One turn of the thread:
@@ -42,6 +43,8 @@ constexpr std::chrono::seconds kResumeInterval{1};
 constexpr std::chrono::microseconds kDelayMin{500};
 // Of the thread of a burst.
 constexpr int kHereGroupsMax = 4;
+// About a round trip to a client on the same machine.
+constexpr std::chrono::microseconds kPollMax{150};
 
 }  // namespace
 
@@ -244,14 +247,31 @@ std::uint64_t Committer::NanosecondsSince(TimePoint since) const {
   return static_cast<std::uint64_t>((options_.clock->Now() - since).count());
 }
 
+// A lone writer that waits for each fsync sends its next batch at once. Waking this thread for it
+// would take a tenth of its round trip.
+void Committer::WriteAndPoll(std::vector<Commit>& group) {
+  static const bool may_poll = UsableCores() > 1;
+  if (group.size() != 1 || !group.front().sync || !may_poll) {
+    WriteGroup(group);
+    group.clear();
+    return;
+  }
+  const bool came_soon = Clock::System().Now() < lone_commit_ended_ + kPollMax;
+  WriteGroup(group);
+  group.clear();
+  lone_commit_ended_ = Clock::System().Now();
+  while (came_soon && backlog().commits == 0 &&
+         Clock::System().Now() < lone_commit_ended_ + kPollMax)
+    std::this_thread::yield();
+}
+
 void Committer::Run() {
   NameThisThread("committer");
   std::vector<Commit> group;
   while (true) {
     switch (WaitForTask(group)) {
       case Task::kCommit:
-        WriteGroup(group);
-        group.clear();
+        WriteAndPoll(group);
         if (delay_ >= kDelayMin && !IsAwaited()) std::this_thread::sleep_for(delay_);
         if (delay_ >= kDelayMin) delay_ = {};
         break;

@@ -142,6 +142,7 @@ class Committer final : private CommitBurst::Sleeper {
   void Rest() REQUIRES(mutex_);
   void TakeGroup(std::vector<Commit>& group) REQUIRES(mutex_);
   void WriteGroup(std::vector<Commit>& group) EXCLUDES(mutex_);
+  void WriteAndPoll(std::vector<Commit>& group) EXCLUDES(mutex_);  // clears it
   rocksdb::Status Write(std::vector<Commit>& group) EXCLUDES(mutex_);
   void SetAsideHeld(std::vector<Commit>& group) EXCLUDES(mutex_);
   // What of a group has to be fsynced besides segments.
@@ -175,6 +176,7 @@ class Committer final : private CommitBurst::Sleeper {
   SegmentWrites segments_;            // of who writes
   MemoryWait memory_wait_;            // of who writes
   std::chrono::nanoseconds delay_{};  // that the written segments have earned
+  TimePoint lone_commit_ended_{};     // of the own thread
   std::map<const Family*, std::deque<Commit>>
       aside_;  // of who writes: for partitions that are held
   std::atomic<bool> room_is_coming_ = false;
