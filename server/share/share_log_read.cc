@@ -8,6 +8,7 @@
 
 #include "engine/api/aborted_in_view.h"
 #include "protocol/records/aborted_filter.h"
+#include "protocol/records/batch_builder.h"
 #include "protocol/records/record_batch.h"
 #include "protocol/records/record_iterator.h"
 #include "server/base/limits.h"
@@ -35,6 +36,40 @@ Result<std::size_t> HashBatch(const SharedBytes& bytes, HashedKeys& hashed) {
   }
   hashed.end = batch.header().next_offset().value();
   return size;
+}
+
+// Uncompressed. `acquired` begins with the first range that may overlap it. A damaged batch fails,
+// since a new CRC would hide the damage.
+Result<std::string> TrimmedBatch(const SharedBytes& bytes,
+                                 std::span<const AcquiredRange> acquired) {
+  GNEISS_ASSIGN_OR_RETURN(const auto batch, records::RecordBatchView::Parse(bytes.view()));
+  const records::BatchHeader& header = batch.header();
+  if (header.is_control() || !batch.VerifyCrc())
+    return Fail(Errc::kInvalidArgument, "it stays whole");
+  GNEISS_ASSIGN_OR_RETURN(auto iterator,
+                          records::RecordIterator::Open(
+                              batch, {.decompressed_bytes_max = limits::kEventBatchBytesMax}));
+  records::BatchBuilder builder({.base_offset = header.base_offset,
+                                 .leader_epoch = header.leader_epoch,
+                                 .timestamp_type = header.timestamp_type(),
+                                 .log_append_time = header.max_timestamp,
+                                 .producer_id = header.producer_id,
+                                 .producer_epoch = header.producer_epoch,
+                                 .base_sequence = header.base_sequence,
+                                 .is_transactional = header.is_transactional()});
+  std::vector<records::HeaderView> headers;
+  while (true) {
+    GNEISS_ASSIGN_OR_RETURN(const auto record, iterator.Next());
+    while (record && !acquired.empty() && acquired.front().last < record->offset.value())
+      acquired = acquired.subspan(1);
+    if (!record || acquired.empty()) break;
+    if (record->offset.value() < acquired.front().first) continue;
+    headers.assign(record->headers.begin(), record->headers.end());
+    builder.AddAt(record->offset, {record->timestamp, record->key, record->value, headers});
+  }
+  if (builder.record_count() == 0) return Fail(Errc::kInvalidArgument, "it stays whole");
+  builder.SetLastOffset(header.last_offset());
+  return builder.Build();
 }
 
 }  // namespace
@@ -101,15 +136,35 @@ ShareLogRead ReadForShareFetch(const UpstreamRecords& upstream, const ShareReadR
   return read;
 }
 
-engine::BatchList AcquiredBatches(const ShareLogRead& read,
-                                  std::span<const AcquiredRange> acquired) {
+bool MayTrimOnLoop(const ShareLogRead& read) {
+  if (read.view.bytes > limits::kValidatedBytesOnLoopMax) return false;
+  for (const SharedBytes batch : read.view.batches) {
+    const auto header = records::BatchHeader::Parse(batch.view());
+    if (!header || header->codec() != records::Codec::kNone) return false;
+  }
+  return true;
+}
+
+engine::BatchList AcquiredBatches(const ShareLogRead& read, std::span<const AcquiredRange> acquired,
+                                  bool trims) {
   engine::BatchList selected;
   selected.ShareChargeOf(read.view.batches);
   auto range = acquired.begin();
   for (std::size_t i = 0; i < read.batches.size(); ++i) {
     while (range != acquired.end() && range->last < read.batches[i].first) ++range;
     if (range == acquired.end()) break;
-    if (range->first <= read.batches[i].last) selected.AddFrom(read.view.batches, i);
+    if (range->first > read.batches[i].last) continue;
+    const bool is_whole =
+        range->first <= read.batches[i].first && range->last >= read.batches[i].last;
+    if (trims && !is_whole) {
+      const SharedBytes stored = read.view.batches[i];
+      Result<std::string> trimmed = TrimmedBatch(stored, {range, acquired.end()});
+      if (trimmed && trimmed->size() < stored.size()) {
+        selected.push_back(SharedBytes::Own(std::move(*trimmed)));
+        continue;
+      }
+    }
+    selected.AddFrom(read.view.batches, i);
   }
   return selected;
 }

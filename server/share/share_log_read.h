@@ -43,8 +43,10 @@ ShareLogRead ReadForShareFetch(const UpstreamRecords& upstream, const ShareReadR
 // decoded. Fails if that is the first one. Not for an event loop.
 Result<HashedKeys> HashKeys(const ShareLogRead& read, std::int64_t from);
 
-// The batches that contain acquired offsets, without a copy.
-engine::BatchList AcquiredBatches(const ShareLogRead& read,
-                                  std::span<const AcquiredRange> acquired);
+// The batches that contain acquired offsets. With `trims` they are copied without their other
+// records, if that makes them smaller: order by key takes few records of a batch at a time.
+engine::BatchList AcquiredBatches(const ShareLogRead& read, std::span<const AcquiredRange> acquired,
+                                  bool trims = false);
+bool MayTrimOnLoop(const ShareLogRead& read);
 
 }  // namespace gneiss::server

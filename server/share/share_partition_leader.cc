@@ -175,11 +175,12 @@ Offset SharePartitionLeader::ReadableEnd(const engine::LogOffsets& offsets) cons
   return config_.read_committed ? offsets.last_stable : offsets.high_watermark;
 }
 
-std::optional<ShareReadRange> SharePartitionLeader::PlanRead(std::int32_t max_records,
+std::optional<ShareReadRange> SharePartitionLeader::PlanRead(const AcquireRequest& request,
                                                              ErrorCode& error) {
   const MutexLock lock(mutex_);
   error = close_error_;
   if (!MayAcquire()) return std::nullopt;
+  if (partition_->config->events.key_order) state_->OnFetch(request.member, services_.clock.Now());
   const std::optional<std::int64_t> next = state_->NextFetchOffset();
   const engine::LogOffsets offsets = partition_->log->offsets();
   // The state is stored with our leader epoch, so it must not name records of a later one.
@@ -188,7 +189,7 @@ std::optional<ShareReadRange> SharePartitionLeader::PlanRead(std::int32_t max_re
     return std::nullopt;
   }
   if (!next) return std::nullopt;
-  return ShareReadRange{Offset(*next),        Offset(state_->WantedEnd(*next, max_records)),
+  return ShareReadRange{Offset(*next),        Offset(state_->WantedEnd(*next, request.max_records)),
                         ReadableEnd(offsets), config_.read_committed,
                         offsets.rewind_id,    state_->HashedEnd()};
 }
@@ -207,12 +208,12 @@ std::optional<ShareFetchResult> SharePartitionLeader::Fetch(const ShareFetchLimi
   CheckStateIfDue();
   ShareFetchResult result;
   for (int attempt = 0; attempt < kShareReadAttempts && result.acquired.empty(); ++attempt) {
-    const auto planned = PlanRead(limits.acquire.max_records, result.error);
+    const auto planned = PlanRead(limits.acquire, result.error);
     if (!planned) break;
     ShareReadRange range = *planned;
     if (cache != nullptr && (cache->StatusOf(*partition_).is_denied ||
                              !cache->NoteRead(*partition_, range.from, IsolationOf(range)))) {
-      if (range.NeedsKeys() && tier == engine::ReadTier::kMemory) return std::nullopt;
+      if (range.hashed_end && tier == engine::ReadTier::kMemory) return std::nullopt;
       auto read = ReadMiss(*cache, range, limits.bytes_max, result);
       if (!read || (read->view.bytes > limits.bytes_max && !limits.at_least_one_batch)) break;
       if (!ChargeRead(limits, log, *read)) break;
@@ -248,6 +249,8 @@ std::optional<ShareFetchResult> SharePartitionLeader::Fetch(const ShareFetchLimi
     }
     // An empty read skips offsets, but those of a cache that has restarted meanwhile still exist.
     if (cache != nullptr && log.offsets().rewind_id != range.rewind_id) continue;
+    if (range.hashed_end && tier == engine::ReadTier::kMemory && !MayTrimOnLoop(*read))
+      return std::nullopt;
     if (!MeetsByteLimits(*read, range, limits) || !ChargeRead(limits, log, *read)) break;
     Acquire(limits, range, *read, result);
   }
@@ -271,7 +274,8 @@ void SharePartitionLeader::Acquire(const ShareFetchLimits& limits, const ShareRe
         << LogFields() << " offset=" << hash_from << ": " << keys.error().detail;
     result.error = ErrorCode::kCorruptMessage;
   }
-  engine::BatchList batches = AcquiredBatches(read, result.acquired);
+  engine::BatchList batches =
+      AcquiredBatches(read, result.acquired, /*trims=*/range.hashed_end.has_value());
   result.batch_count = batches.size();
   for (Fragment& run : std::move(batches).ToFragments()) result.records.Append(std::move(run));
 }

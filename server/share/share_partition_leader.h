@@ -141,7 +141,7 @@ class SharePartitionLeader : public std::enable_shared_from_this<SharePartitionL
   }
   std::string LogFields() const;
 
-  std::optional<ShareReadRange> PlanRead(std::int32_t max_records, ErrorCode& error)
+  std::optional<ShareReadRange> PlanRead(const AcquireRequest& request, ErrorCode& error)
       EXCLUDES(mutex_);
   CopySource* Source() const;
   std::optional<ShareLogRead> ReadMiss(CopySource& source, const ShareReadRange& range,

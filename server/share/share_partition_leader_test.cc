@@ -243,5 +243,33 @@ TEST_F(SharePartitionLeaderTest, AFailedWriteLeavesTheLockWithItsMember) {
   EXPECT_EQ(errors_, (Errors{ErrorCode::kCoordinatorNotAvailable, ErrorCode::kNone}));
 }
 
+TEST(AcquiredBatchesTest, ATrimmedBatchHasTheAcquiredRecordsUnlessItIsDamaged) {
+  records::BatchBuilder builder({.base_offset = Offset(10), .leader_epoch = LeaderEpoch(3)});
+  const records::HeaderView header{"name", std::nullopt};
+  for (int i = 0; i < 9; ++i) builder.Add({1000 - i, "key", std::to_string(i), {&header, 1}});
+  std::string stored = builder.Build().value();
+  const auto send = [&stored] {
+    ShareLogRead read{.view = {}, .batches = {{10, 18}}};
+    read.view.batches.push_back(SharedBytes::CopyOf(stored));
+    const AcquiredRange acquired[] = {{11, 12, 1}, {15, 15, 1}};
+    return AcquiredBatches(read, acquired, /*trims=*/true).front();
+  };
+  const SharedBytes trimmed = send();
+  const auto batch = records::RecordBatchView::Parse(trimmed.view()).value();
+  EXPECT_TRUE(batch.VerifyCrc());
+  EXPECT_EQ(batch.header().leader_epoch, LeaderEpoch(3));
+  auto iterator = records::RecordIterator::Open(batch).value();
+  for (const int i : {1, 2, 5}) {
+    const records::RecordView record = iterator.Next().value().value();
+    EXPECT_EQ(record.offset, Offset(10 + i));
+    EXPECT_EQ(record.timestamp, 1000 - i);
+    EXPECT_EQ(record.value, std::to_string(i));
+    EXPECT_EQ(*record.headers.begin(), header);
+  }
+  EXPECT_FALSE(iterator.Next().value());
+  stored[stored.find("key")] = 'K';
+  EXPECT_EQ(send().text(), stored);
+}
+
 }  // namespace
 }  // namespace gneiss::server

@@ -5,8 +5,10 @@
 
 namespace gneiss::server {
 
-AcquisitionPlan::AcquisitionPlan(const AcquireRequest& request, std::int16_t delivery_count_limit)
+AcquisitionPlan::AcquisitionPlan(const AcquireRequest& request, std::int16_t delivery_count_limit,
+                                 std::int64_t records_max)
     : remaining_(request.max_records),
+      allowed_(records_max),
       range_size_(request.record_limit ? request.max_records : request.batch_size),
       delivery_count_limit_(delivery_count_limit),
       exact_(request.record_limit) {}
@@ -17,16 +19,17 @@ void AcquisitionPlan::Add(const ShareLogBatch& batch, const InFlightRecords& rec
   previous_was_new_ = is_new;
   for (const InFlightRange& range : records.Overlapping(batch.first, batch.last)) {
     if (!range.IsAcquirable()) continue;
-    if ((exact_ && IsFull()) || !Admit(range)) {
+    if (allowed_ <= 0 || (exact_ && IsFull()) || !Admit(range)) {
       remaining_ = 0;
       return;
     }
     const std::int64_t first = std::max(range.first, batch.first);
-    std::int64_t count = std::min(range.last, batch.last) - first + 1;
+    std::int64_t count = std::min(std::min(range.last, batch.last) - first + 1, allowed_);
     if (exact_) count = std::min(count, remaining_);
     Append({first, first + count - 1, static_cast<std::int16_t>(range.delivery_count + 1)},
            may_merge);
     remaining_ -= count;
+    allowed_ -= count;
     may_merge = true;
   }
 }

@@ -37,9 +37,11 @@ struct AcquiredRange {
 // its consumer does not take its neighbours to the delivery limit. Threads: its owner's.
 class AcquisitionPlan {
  public:
-  AcquisitionPlan(const AcquireRequest& request, std::int16_t delivery_count_limit);
+  // `records_max` is exact in any mode.
+  AcquisitionPlan(const AcquireRequest& request, std::int16_t delivery_count_limit,
+                  std::int64_t records_max = INT64_MAX);
 
-  bool IsFull() const { return remaining_ <= 0; }
+  bool IsFull() const { return remaining_ <= 0 || allowed_ <= 0; }
   // Selects from the acquirable records of `batch`. `is_new`: it has just entered the window.
   void Add(const ShareLogBatch& batch, const InFlightRecords& records, bool is_new);
   std::vector<AcquiredRange> Take() && { return std::move(selected_); }
@@ -49,6 +51,7 @@ class AcquisitionPlan {
   void Append(const AcquiredRange& range, bool may_merge);
 
   std::int64_t remaining_;
+  std::int64_t allowed_;
   std::int64_t range_size_;
   std::int16_t delivery_count_limit_;
   bool exact_;

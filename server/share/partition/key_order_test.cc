@@ -140,5 +140,32 @@ TEST_F(KeyOrderTest, DeliversAllInOrderThroughASmallWindow) {
   EXPECT_EQ(partition_.start_offset(), 500);
 }
 
+TEST_F(KeyOrderTest, MembersDivideTheKeys) {
+  Load("abcdefabcdef");
+  for (const char* member : {"m", "second", "third"}) partition_.OnFetch(member, now_);
+  EXPECT_EQ(Fetch(), (Offsets{0, 1}));
+  EXPECT_EQ(Fetch("second"), (Offsets{2, 3}));
+  EXPECT_EQ(Fetch(), Offsets{4});  // beyond its share
+  partition_.ReleaseMember("second", now_);
+  EXPECT_EQ(Fetch("third"), (Offsets{2, 3, 5}));
+}
+
+TEST(KeySharesTest, TheAllowanceFollowsHowSoonAMemberReturns) {
+  KeyShares shares;
+  KeyShares::TimePoint now;
+  const auto acquire = [&](std::chrono::milliseconds later) {
+    shares.OnFetch("m", now += later);
+    const std::int64_t limit = shares.Limit("m", 1000, 0, now);
+    shares.OnAcquired("m", now);
+    return limit;
+  };
+  using namespace std::chrono_literals;
+  shares.OnFetch("silent", now);
+  for (const std::int64_t limit : {32, 64, 128, 256, 500}) EXPECT_EQ(acquire(10ms), limit);
+  EXPECT_EQ(acquire(1s), 256);
+  EXPECT_EQ(acquire(KeyShares::kMemberTimeout), 128);
+  for (const std::int64_t limit : {256, 512, 1000}) EXPECT_EQ(acquire(10ms), limit);
+}
+
 }  // namespace
 }  // namespace gneiss::server

@@ -152,6 +152,24 @@ std::optional<std::int64_t> SharePartition::HashedEnd() const {
   return key_order_.transform(&KeyOrder::hashed_end);
 }
 
+void SharePartition::OnFetch(std::string_view member, TimePoint now) {
+  if (key_order_) key_shares_.OnFetch(member, now);
+}
+
+std::int64_t SharePartition::KeyShareOf(std::string_view member, TimePoint now) const {
+  const std::int64_t hashed_end = key_order_->hashed_end();
+  std::int64_t unblocked = std::max<std::int64_t>(hashed_end - end_offset(), 0);
+  std::int64_t held = 0;
+  for (const InFlightRange& range : records_.ranges()) {
+    if (range.first >= hashed_end || range.IsFinished()) continue;
+    const std::int64_t size = std::min(range.last + 1, hashed_end) - range.first;
+    unblocked += size;
+    if (range.state == DeliveryState::kAcquired && range.IsOwnedBy(member)) held += size;
+  }
+  unblocked -= std::ranges::count_if(key_order_->entries(), &KeyOrder::Entry::is_blocked);
+  return key_shares_.Limit(member, unblocked, held, now);
+}
+
 void SharePartition::AddKeys(const HashedKeys& keys) {
   if (key_order_) key_order_->Add(keys, records_);
 }
@@ -188,7 +206,9 @@ std::vector<AcquiredRange> SharePartition::Acquire(const AcquireRequest& request
                                                    std::int64_t fetch_offset,
                                                    std::span<const ShareLogBatch> batches,
                                                    TimePoint now) {
-  AcquisitionPlan plan(request, config_.delivery_count_limit);
+  OnFetch(request.member, now);
+  AcquisitionPlan plan(request, config_.delivery_count_limit,
+                       key_order_ ? KeyShareOf(request.member, now) : INT64_MAX);
   std::int64_t room = WindowRoom();
   std::int64_t next = fetch_offset;
   for (const ShareLogBatch& batch : batches) {
@@ -210,6 +230,7 @@ std::vector<AcquiredRange> SharePartition::Acquire(const AcquireRequest& request
   }
   std::vector<AcquiredRange> acquired = std::move(plan).Take();
   if (!acquired.empty()) Lock(request.member, acquired, now);
+  if (!acquired.empty() && key_order_) key_shares_.OnAcquired(request.member, now);
   records_.Compact();
   return acquired;
 }
@@ -334,6 +355,7 @@ DeliveryState SharePartition::StateAfter(AcknowledgeType type, std::int16_t deli
 
 // Tentative ranges get the deadline too, so that they expire at once after a rollback.
 void SharePartition::ReleaseMember(std::string_view member, TimePoint now) {
+  key_shares_.Remove(member);
   for (InFlightRange& range : records_.ranges()) {
     if (range.IsOwnedBy(member)) range.deadline = now;
   }

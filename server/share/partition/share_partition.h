@@ -17,6 +17,7 @@
 #include "server/share/partition/acquisition.h"
 #include "server/share/partition/in_flight_records.h"
 #include "server/share/partition/key_order.h"
+#include "server/share/partition/key_shares.h"
 
 namespace gneiss::server {
 
@@ -101,6 +102,8 @@ class SharePartition {
 
   // With order by key: the offset from which AddKeys must precede Acquire. Otherwise nullopt.
   std::optional<std::int64_t> HashedEnd() const;
+  // Counts the member among those that divide the keys, whether or not Acquire follows.
+  void OnFetch(std::string_view member, TimePoint now);
   // `keys` are of batches as Acquire takes them, from any earlier HashedEnd on.
   void AddKeys(const HashedKeys& keys);
   std::vector<BlockingRecord> BlockingRecords() const;
@@ -137,6 +140,7 @@ class SharePartition {
   void Load(const ShareStateBatch& batch);
   bool is_sparse() const { return config_.sparse_window || key_order_.has_value(); }
   std::int64_t WindowRoom() const;
+  std::int64_t KeyShareOf(std::string_view member, TimePoint now) const;
   void ArchiveAvailable(std::int64_t first, std::int64_t last, TimePoint now);
   void Lock(std::string_view member, std::span<const AcquiredRange> acquired, TimePoint now);
   AcknowledgeOutcome CheckOwnership(std::string_view member,
@@ -149,6 +153,7 @@ class SharePartition {
   ShareState epochs_;  // without batches
   InFlightRecords records_;
   std::optional<KeyOrder> key_order_;
+  KeyShares key_shares_;  // with key_order_
   std::optional<TimePoint> write_due_;
   bool write_in_progress_ = false;
   std::int64_t redeliveries_ = 0;
