@@ -26,7 +26,7 @@ TOPICS = {
     "table": COMPACTED | {"gneiss.key.index": "true", "delete.retention.ms": "3600000"},
     "packed": {"gneiss.storage.compression": "zstd", "gneiss.storage.compression.lag.ms": "0"},
     "tiered": {"remote.storage.enable": "true", "local.retention.ms": "1"},
-    "ledger": event_topics.CONDITIONAL,
+    "ledger": event_topics.CONDITIONAL | {"gneiss.strict.headers": "true"},
     "queue": event_topics.KEY_ORDER,
     "live": {},
     "rung": {},
@@ -38,6 +38,7 @@ TOPICS = {
 CONFIGS_OF_WAYS = {
     "gneiss.clone.at",
     "gneiss.clone.source",
+    "gneiss.conditional.own.retention",
     "gneiss.remote.epoch",
     "gneiss.remote.source",
     "gneiss.upstream",

@@ -33,6 +33,25 @@ class ConfigsTest(EventsCase):
         for target in ("__consumer_offsets", "__transaction_state", share.STATE_TOPIC, "a b"):
             self.assert_not_created(delay_to(target), "gneiss.delay.target")
 
+    def test_a_delay_topic_cannot_be_a_target(self) -> None:
+        self.assert_not_created(delay_to(self.create(delay_to("jobs"))), "not be a delay topic")
+        response = self.brokers.try_create("itself", delay_to("itself"))
+        self.assertEqual(response["ErrorCode"], INVALID_CONFIG)
+
+    def test_no_default_of_the_broker_removes_events_of_a_new_topic(self) -> None:
+        brokers = self.start({"log.retention.bytes": "1", "log.cleanup.policy": "compact,delete"})
+        topic = self.create(CONDITIONAL | {"retention.bytes": "5"})
+        kept = [{"Name": "retention.ms", "Value": "-1"}]
+        replaced = [{"ResourceType": TOPIC_RESOURCE, "ResourceName": topic, "Configs": kept}]
+        brokers.call("AlterConfigs", 2, Resources=replaced)
+        await_equal(lambda: brokers.configs(topic)["retention.bytes"], "-1")
+        self.assertEqual(brokers.configs(topic)["cleanup.policy"], "delete")
+        warning = "removes events of a conditional topic"
+        self.assertNotIn(warning, brokers.first.log_tail(1 << 20))
+        as_in_0_5_0 = self.create(CONDITIONAL | {"gneiss.conditional.own.retention": "false"})
+        self.assertEqual(brokers.configs(as_in_0_5_0)["retention.bytes"], "1")
+        wait_for(lambda: f"{warning} topic={as_in_0_5_0}" in brokers.first.log_tail(), warning)
+
     def test_the_configs_never_change(self) -> None:
         brokers, ordinary = self.brokers, self.create({"cleanup.policy": "compact"})
         for configs in KINDS:

@@ -131,11 +131,6 @@ class Layers {
   const AdoptedDefaults& adopted_;
 };
 
-// An offset that a power cut frees for another record could match a stale expectation.
-bool SyncsByDefault(const ConfigMap& overrides) {
-  return !overrides.contains("flush.messages") && ReadEventConfig(overrides).has_conditions;
-}
-
 // A resource's own values and where they are said to come from.
 struct Overrides {
   const ConfigMap& values;
@@ -329,7 +324,12 @@ TopicConfig ResolveTopicConfig(const BrokerConfig& broker, const MetadataImage& 
   const Layers layers(broker, image);
   const TopicValues values(layers, overrides);
   TopicConfig config;
-  const std::string policy = values.Text("cleanup.policy");
+  const auto event_topic_long = [&](const char* name) {
+    const auto own = EventTopicDefault(overrides, name);
+    return own ? ConfigInteger(*own) : values.Long(name);
+  };
+  const std::string policy(
+      EventTopicDefault(overrides, "cleanup.policy").value_or(values.Text("cleanup.policy")));
   const std::vector<std::string_view> policies = SplitList(policy);
   config.cleanup_delete = Contains(policies, "delete");
   config.cleanup_compact = Contains(policies, "compact");
@@ -341,7 +341,7 @@ TopicConfig ResolveTopicConfig(const BrokerConfig& broker, const MetadataImage& 
   config.zstd_level = values.Int("compression.zstd.level");
   config.delete_retention_ms = values.Long("delete.retention.ms");
   config.events = ReadEventConfig(overrides);
-  config.flush_messages = SyncsByDefault(overrides) ? 1 : values.Long("flush.messages");
+  config.flush_messages = event_topic_long("flush.messages");
   // Kafka lets log.flush.interval.ms be negative: always due.
   config.flush_ms = std::max<std::int64_t>(values.Long("flush.ms"), 0);
   config.max_compaction_lag_ms = values.Long("max.compaction.lag.ms");
@@ -355,7 +355,7 @@ TopicConfig ResolveTopicConfig(const BrokerConfig& broker, const MetadataImage& 
   config.min_cleanable_dirty_ratio = ConfigDouble(values.Text("min.cleanable.dirty.ratio"));
   config.min_compaction_lag_ms = values.Long("min.compaction.lag.ms");
   config.min_insync_replicas = values.Int("min.insync.replicas");
-  config.retention_bytes = values.Long("retention.bytes");
+  config.retention_bytes = event_topic_long("retention.bytes");
   config.retention_ms = values.Long("retention.ms");
   const bool has_bucket = HasTieredStorage(broker) && HasRemoteOwner(image);
   config.remote_storage = has_bucket && WantsTiering(overrides);
@@ -395,15 +395,18 @@ std::vector<ConfigEntry> DescribeTopicConfigs(const BrokerConfig& broker,
   std::vector<ConfigEntry> entries;
   entries.reserve(TopicKeys().size());
   for (const ConfigKey& key : TopicKeys()) {
-    if (key.name == "flush.messages" && SyncsByDefault(overrides)) {
-      entries.push_back(MakeEntry(key, {{std::string(key.name), "1", ConfigSource::kDefault}}));
+    if (const auto own = EventTopicDefault(overrides, key.name)) {
+      entries.push_back(
+          MakeEntry(key, {{std::string(key.name), std::string(*own), ConfigSource::kDefault}}));
       continue;
     }
     entries.push_back(
         MakeEntry(key, TopicSynonyms(key, layers, overrides), DefaultValue(key, layers)));
   }
   for (const ConfigKey& key : GneissTopicKeys()) {
-    if (!overrides.contains(std::string(key.name)) || key.name == kRemoteEpochConfig) continue;
+    if (!overrides.contains(std::string(key.name)) || key.name == kRemoteEpochConfig ||
+        key.name == kOwnRetentionConfig)
+      continue;
     entries.push_back(MakeEntry(key, TopicSynonyms(key, layers, overrides)));
   }
   return entries;

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "server/config/event_topics.h"
 #include "server/config/replication_limits.h"
 #include "server/metadata/metadata_fold.h"
 
@@ -191,6 +192,24 @@ TEST_F(EffectiveConfigTest, PasswordsAreNeverShown) {
   EXPECT_TRUE(entry.sensitive);
   EXPECT_FALSE(entry.value.has_value());
   for (const ConfigSynonym& synonym : entry.synonyms) EXPECT_FALSE(synonym.value.has_value());
+}
+
+TEST_F(EffectiveConfigTest, OnlyAConditionalTopicOfAnEarlierReleaseInheritsWhatRemovesEvents) {
+  ConfigMap configs{{kConditionalAppendConfig, "true"}, {"retention.ms", "-1"}};
+  const auto removing = [&] {
+    return RemovingDefault(configs, ResolveTopicConfig(broker_, image_, configs));
+  };
+  EXPECT_EQ(removing(), "");
+  broker_.static_values["log.retention.bytes"] = "1000";
+  EXPECT_EQ(removing(), "retention.bytes");
+  broker_.static_values["log.cleanup.policy"] = "compact";
+  EXPECT_EQ(removing(), "cleanup.policy");
+  CompleteNewEventTopic(configs);
+  EXPECT_EQ(removing(), "");
+  EXPECT_EQ(Topic("retention.bytes", configs).value, "-1");
+  EXPECT_EQ(Topic("cleanup.policy", configs).value, "delete");
+  configs["retention.bytes"] = "5";
+  EXPECT_EQ(ResolveTopicConfig(broker_, image_, configs).retention_bytes, 5);
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "server/base/text.h"
 #include "server/config/config_schema.h"
 #include "server/config/tiering_rules.h"
+#include "server/metadata/remote_configs.h"
 
 namespace gneiss::server {
 namespace {
@@ -34,12 +35,36 @@ EventConfig ReadEventConfig(const ConfigMap& configs) {
   config.is_any_set = has_conditions || config.key_order;
   if (!has_conditions || ReadTopicLink(configs).IsCopy()) return config;
   config.has_conditions = true;
+  config.has_strict_headers = IsTrueIn(configs, kStrictHeadersConfig);
   if (target != configs.end()) config.delay_target = std::string(Trim(target->second));
   return config;
 }
 
 EventConfig ReadEventConfig(const MetadataImage& image, const std::string& topic) {
   return ReadEventConfig(image.Configs(ConfigResourceType::kTopic, topic));
+}
+
+std::optional<std::string_view> EventTopicDefault(const ConfigMap& configs, std::string_view name) {
+  if (configs.contains(std::string(name))) return std::nullopt;
+  // An offset that a power cut frees for another record could match a stale expectation.
+  if (name == "flush.messages" && ReadEventConfig(configs).has_conditions) return "1";
+  if (name == "retention.bytes" && IsTrueIn(configs, kOwnRetentionConfig)) return "-1";
+  if (name == "cleanup.policy" && IsTrueIn(configs, kOwnRetentionConfig)) return "delete";
+  return std::nullopt;
+}
+
+std::string_view RemovingDefault(const ConfigMap& configs, const TopicConfig& effective) {
+  if (!effective.events.has_conditions) return {};
+  if (effective.cleanup_compact && !configs.contains("cleanup.policy")) return "cleanup.policy";
+  const bool limits_size = effective.cleanup_delete && effective.retention_bytes >= 0;
+  return limits_size && !configs.contains("retention.bytes") ? "retention.bytes" : "";
+}
+
+// A delay topic states that it is only compacted. An undo returns a topic as it was.
+void CompleteNewEventTopic(ConfigMap& configs) {
+  if (IsTrueIn(configs, kConditionalAppendConfig) && !configs.contains(kDelayTargetConfig) &&
+      !configs.contains(kRemoteSourceConfig))
+    configs.try_emplace(kOwnRetentionConfig, "true");
 }
 
 ConfigResult<void> CheckEventConfigs(const ConfigMap& before, const ConfigMap& after) {

@@ -14,16 +14,28 @@ namespace gneiss::server {
 inline constexpr char kConditionalAppendConfig[] = "gneiss.conditional.append";
 inline constexpr char kDelayTargetConfig[] = "gneiss.delay.target";
 inline constexpr char kShareKeyOrderConfig[] = "gneiss.share.key.order";
+// Written by the controller, and not described: the topic inherits no default that removes records.
+// Conditional topics of 0.5.0 lack it.
+inline constexpr char kOwnRetentionConfig[] = "gneiss.conditional.own.retention";
+// This one may change.
+inline constexpr char kStrictHeadersConfig[] = "gneiss.strict.headers";
 
 inline bool IsEventConfig(std::string_view name) {
   return name == kConditionalAppendConfig || name == kDelayTargetConfig ||
-         name == kShareKeyOrderConfig;
+         name == kShareKeyOrderConfig || name == kOwnRetentionConfig;
 }
 
 // What is in force for a topic with these configs of its own. In a cache or mirror conditions and
 // timers rest: upstream checks and delivers them.
 EventConfig ReadEventConfig(const ConfigMap& configs);
 EventConfig ReadEventConfig(const MetadataImage& image, const std::string& topic);
+
+// The default of the config `name` for a topic with these configs, if that is not the broker's.
+std::optional<std::string_view> EventTopicDefault(const ConfigMap& configs, std::string_view name);
+// The topic config by which a default of the broker removes events of this topic; or nothing.
+std::string_view RemovingDefault(const ConfigMap& configs, const TopicConfig& effective);
+// Adds kOwnRetentionConfig where it belongs.
+void CompleteNewEventTopic(ConfigMap& configs);
 
 // `before` is empty for a new topic. REQUIRES: each single value is valid.
 ConfigResult<void> CheckEventConfigs(const ConfigMap& before, const ConfigMap& after);

@@ -48,6 +48,7 @@ struct EventConfig {
   bool has_conditions = false;  // a delay topic has them too
   bool key_order = false;
   std::optional<std::string> delay_target{};
+  bool has_strict_headers = false;
 };
 
 // TopicConfig holds a topic's effective settings, parsed: what the broker acts on. Defaults are

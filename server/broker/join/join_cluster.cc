@@ -32,6 +32,8 @@
 #include "server/cluster/member/cluster_member.h"
 #include "server/config/config_change.h"
 #include "server/config/copied_configs.h"
+#include "server/config/effective_config.h"
+#include "server/config/event_topics.h"
 #include "server/config/tiering_rules.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/schema_ids_config.h"
@@ -311,7 +313,13 @@ client::CreateTopics::Topic Joining::RequestFor(const TopicImage& topic, const C
     request.assignments.push_back({static_cast<std::int32_t>(i), {self_.value()}});
   }
   ConfigMap settings = local_->Configs(ConfigResourceType::kTopic, topic.name);
-  settings.insert(retention.begin(), retention.end());  // the topic's own win
+  for (const auto& inherited : retention) {
+    if (!EventTopicDefault(settings, inherited.first)) settings.insert(inherited);  // its own win
+  }
+  // As a new conditional topic it would not inherit compaction, and its retention.ms would apply.
+  const TopicConfig effective = ResolveTopicConfig(options_.config, cluster, settings);
+  if (RemovingDefault(settings, effective) == "cleanup.policy")
+    settings["cleanup.policy"] = effective.cleanup_delete ? "compact,delete" : "compact";
   for (const auto& [name, value] : settings) {
     // Where a clone came from is nobody else's business.
     if (name == kCloneSourceConfig || name == kCloneAtConfig) continue;

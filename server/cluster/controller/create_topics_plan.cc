@@ -19,6 +19,7 @@
 #include "server/config/config_change.h"
 #include "server/config/effective_config.h"
 #include "server/config/event_topics.h"
+#include "server/metadata/remote_configs.h"
 
 namespace gneiss::server {
 namespace {
@@ -203,6 +204,14 @@ Checked<void> CheckNewEventTopic(const MetadataImage& image, const PlanContext& 
                     found->first + "=" + Quotable(target) +
                         " must be the name of a topic that is not internal.");
     }
+    // A copy or an undo returns the topic as it is.
+    const bool is_new =
+        ReadEventConfig(configs).delay_target && !configs.contains(kRemoteSourceConfig);
+    if (is_new && (target == name || ReadEventConfig(image, target).delay_target)) {
+      return Reject(ErrorCode::kInvalidConfig,
+                    found->first + "=" + Quotable(target) +
+                        " must not be a delay topic, which would refuse every timer.");
+    }
   }
   if (!context.IsQuorum()) return {};
   // Any broker may be assigned a replica later, and any controller may become the active one.
@@ -235,6 +244,7 @@ Checked<TopicDraft> DraftTopic(const MetadataImage& image, const PlanContext& co
   if (!tiering) return std::unexpected(std::move(tiering.error()));
   Checked<void> events = CheckNewEventTopic(image, context, topic.name, *configs);
   if (!events) return std::unexpected(std::move(events.error()));
+  CompleteNewEventTopic(*configs);
 
   if (context.IsQuorum() && configs->contains(kCloneSourceConfig)) {
     return Reject(ErrorCode::kInvalidConfig,

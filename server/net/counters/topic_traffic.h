@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <atomic>
+
 #include "server/net/counters/counter.h"
 
 namespace gneiss::server {
@@ -12,6 +14,10 @@ struct TopicTraffic {
   alignas(64) SharedCounter produced_bytes;  // as sent, batch headers included
   SharedCounter produced_batches;
   SharedCounter produced_records;
+  // Of conditional and delay topics.
+  std::atomic<bool> has_conditions = false;
+  SharedCounter misuse_refused_batches;
+  SharedCounter ineffective_header_batches;  // that gneiss.strict.headers would have refused
   alignas(64) SharedCounter fetched_bytes;
   SharedCounter fetched_batches;
 };

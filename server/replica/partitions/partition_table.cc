@@ -14,8 +14,10 @@
 #include "engine/api/bucket.h"
 #include "engine/api/engine.h"
 #include "protocol/base/mutex.h"
+#include "server/base/burst_log.h"
 #include "server/config/broker_config.h"
 #include "server/config/effective_config.h"
+#include "server/config/event_topics.h"
 #include "server/metadata/lost_replicas.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/metadata_recovery.h"
@@ -218,6 +220,8 @@ class OwnPartitions {
           ResolveTopicConfig(config_, image, image.Configs(ConfigResourceType::kTopic, name))));
       Draft& draft =
           drafts.emplace_back(std::move(topic), touched, std::move(config), Snapshot(name));
+      draft.traffic->has_conditions = draft.config->events.has_conditions;
+      WarnOfRemovingDefault(image, draft);
       if (draft.config->cleanup_compact) DiscardOutdated(image, draft, deferred);
       DiscardDamaged(draft);
       AddMissing(draft, missing);
@@ -482,6 +486,20 @@ class OwnPartitions {
     const TopicPartition tp{topic.name, PartitionId(static_cast<std::int32_t>(index))};
     if (roles_ != nullptr) roles_->Forget(tp, topic.id);
     engine_.DropPartition(tp, topic.id);
+  }
+
+  // Once for each start, and whenever the cause changes.
+  static void WarnOfRemovingDefault(const MetadataImage& image, const Draft& draft) {
+    if (!draft.config->events.has_conditions) return;
+    const ConfigMap& configs = image.Configs(ConfigResourceType::kTopic, draft.topic->name);
+    const std::string_view cause = RemovingDefault(configs, *draft.config);
+    const auto has_warned = [&](const PartitionPtr& old) {
+      return old != nullptr && RemovingDefault(configs, *old->config) == cause;
+    };
+    if (cause.empty() || std::ranges::any_of(draft.old, has_warned)) return;
+    LOG_BURST(WARNING, "a default of the broker removes events of a conditional topic")
+        << " topic=" << draft.topic->name << " setting=log." << cause << ": set the topic's "
+        << cause << (cause == "cleanup.policy" ? "=delete" : "=-1") << " to keep them";
   }
 
   Partitions Snapshot(const std::string& topic) const {
