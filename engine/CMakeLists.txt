@@ -34,6 +34,7 @@ gneiss_library(gneiss_engine
     metadata/log_end_writer.cc rocks_engine.cc
     key_index/committed_scan.cc key_index/index_write.cc key_index/key_conditions.cc
     key_index/key_store.cc key_index/key_timers.cc log/partition_keys.cc state/key_tail.cc
+    key_index/key_entries.cc files/cached_reads.cc
   DEPS gneiss_records gneiss_base glog::glog RocksDB::rocksdb-shared zstd::zstd)
 target_sources(gneiss_engine INTERFACE
   $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:$<TARGET_OBJECTS:gneiss_rocksdb_crc32c>>)
@@ -52,6 +53,7 @@ gneiss_library(gneiss_engine_cold COLD
     housekeeping/housekeepers.cc
     housekeeping/log_files.cc housekeeping/merge_plan.cc housekeeping/partition_housekeeper.cc
     housekeeping/retention_clock.cc housekeeping/retention_plan.cc key_index/key_lookups.cc
+    key_index/bulk_load.cc
     key_index/rocks_key_index.cc log/earlier_epochs.cc log/inherited_producers.cc log/in_doubt.cc
     log/state_rebuild.cc log/partition_truncation.cc
     log/partition_upkeep.cc log/time_lookup.cc log/truncation.cc
@@ -189,7 +191,7 @@ gneiss_test(engine_cleaner_test
     cleaner/key_map_test.cc
     cleaner/log_cleaner_test.cc cleaner/segmented_cleaner_test.cc
     cleaner/cut_log_cleaner_test.cc cleaner/replica_cleaner_test.cc
-    key_index/key_conditions_test.cc key_index/key_timers_test.cc
+    key_index/key_conditions_test.cc key_index/key_history_test.cc key_index/key_timers_test.cc
     key_index/key_index_test.cc housekeeping/file_compressor_test.cc
   DEPS gneiss_engine_testing)
 

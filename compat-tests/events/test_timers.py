@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Delayed delivery, with raw requests."""
 
+import functools
+
 from events_case import (
     NONE,
     POLICY_VIOLATION,
@@ -13,14 +15,26 @@ from events_case import (
     values,
     wait_for,
 )
+from harness.deployment import SECONDS
 from harness.event_topics import DELIVER_AT, FAR, INVALID_RECORD, PAST, delay_to, record
 from harness.records import NewRecord
 from harness.seeds import random_bytes
+from harness.waiting import wait_until
 
 DELIVER_KEY = "gneiss.deliver.key"
 
 
 class TimersTest(EventsCase):
+    def stalls(self, timers: str) -> set[str]:
+        """The reasons that both the console and the metrics have."""
+        problems = self.brokers.read(f"/topics/{timers}/timers")["problems"]
+        self.assertTrue(all(one["detail"] for one in problems), problems)
+        metric = functools.partial(
+            self.brokers.metric, self.brokers.first, "gneiss_delay_stalled_partitions"
+        )
+        reasons = {one["reason"] for one in problems}
+        return {one for one in reasons if metric(f'topic="{timers}",reason="{one}"') == [1]}
+
     def test_the_delivered_record_and_its_tombstone(self) -> None:
         brokers = self.brokers
         target = self.create(NONE, *3 * [brokers.nodes[::-1]])
@@ -78,6 +92,7 @@ class TimersTest(EventsCase):
         transaction.send(timers, record("a", "open", at=PAST))
         self.brokers.send(timers, record("b", "later", at=PAST))
         self.assertEqual(self.brokers.delivered_by_now(other, target), [])
+        await_equal(lambda: self.stalls(timers), {"open_transaction"})
         transaction.end(commits=False)
         self.assertEqual(self.brokers.delivered_by_now(timers, target), ["later"])
 
@@ -109,6 +124,7 @@ class TimersTest(EventsCase):
             [(one["offset"], one["deliver_at"]) for one in page["timers"]], [(1, PAST)]
         )
         self.assertNotIn(target, brokers.topics())
+        await_equal(lambda: self.stalls(timers), {"target_missing"})
         self.create(name=target)
         await_equal(lambda: brokers.delivered(target), ["due"])
         await_equal(lambda: metric("gneiss_delay_pending_records"), 1)
@@ -121,9 +137,36 @@ class TimersTest(EventsCase):
         self.brokers.send(timers, *(record(job[:9], job, at=PAST) for job in jobs))
         await_equal(lambda: sorted(self.brokers.delivered(target)), list("abcd"))
         await_equal(lambda: self.brokers.pending(timers), [large])
+        await_equal(lambda: self.stalls(timers), {"target_refuses"})
         self.brokers.send(timers, record(large[:9], None))
         await_equal(lambda: self.brokers.pending(timers), [])
+        await_equal(lambda: self.stalls(timers), set())
+
+    def test_a_timer_that_fits_only_compressed_is_delivered(self) -> None:
+        timers, target = self.create_timers()
+        self.brokers.producer.send(timers, record("a", 2_000_000 * "x", at=PAST), compressed=True)
+        await_equal(lambda: self.brokers.end(target), 1)
+
+    def test_a_consumer_can_set_the_next_timer_of_a_delivered_one(self) -> None:
+        timers, target = self.create_timers()
+        for count in range(1, 21):
+            self.brokers.send(timers, record("a", expected=-1, at=PAST))
+            wait_until(lambda n=count: self.brokers.end(target) >= n, "the delivery", SECONDS, 0)
 
 
 class TimersClusterTest(TimersTest):
     size = 3
+
+    def test_timers_for_an_offline_partition_hold_no_others_back(self) -> None:
+        brokers = self.brokers
+        absent = next(one for one in brokers.controller_first()[1:] if one is not brokers.first)
+        target = self.create(NONE, [brokers.first], [absent], [brokers.first])
+        timers = self.create(delay_to(target), [one for one in brokers.nodes if one is not absent])
+        stuck = (record(f"id-{n}", "stuck", at=PAST) for n in range(1500))
+        with brokers.down(absent, kills=False):
+            keyed = [one._replace(headers=[*one.headers, (DELIVER_KEY, b"a")]) for one in stuck]
+            brokers.producer.send(timers, *keyed, compressed=True)
+            await_equal(lambda: self.stalls(timers), {"target_unavailable"})
+            brokers.send(timers, record("b", at=now_ms() + 100))
+            await_equal(lambda: brokers.read(f"/topics/{timers}/timers")["pending"], len(keyed))
+        await_equal(lambda: brokers.pending(timers), [])

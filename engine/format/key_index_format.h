@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "engine/api/key_index.h"
+#include "engine/base/key_hash.h"
 #include "engine/format/value_codec.h"
 
 // ON DISK: the keys and values of key-index/. What does not decode is rebuilt from the logs.
@@ -19,6 +20,7 @@ inline constexpr char kKeyIndexHistoryPrefix = 'h';     // + build id + hash + o
 inline constexpr char kKeyIndexTimerPrefix = 't';       // + build id + time + offset
 inline constexpr char kKeyIndexWritePrefix = 'n';       // + the number of the last write
 inline constexpr char kKeyIndexSecretKey[] = "s";       // of the hash
+inline constexpr int kKeyIndexLevels = 6;
 inline constexpr std::size_t kKeyIndexPartitionBytes = kUuidBytes + 4;
 
 inline std::string KeyIndexPartition(const Uuid& topic_id, PartitionId partition) {
@@ -34,6 +36,22 @@ inline std::string KeyIndexNumbered(char prefix, std::uint64_t number) {
   return out;
 }
 
+// These two reuse the memory of `out`.
+inline void SetKeyIndexEntryKey(std::string& out, std::string_view partition, const KeyHash& hash) {
+  out.assign(1, kKeyIndexEntryPrefix).append(partition);
+  Put(out, hash.first);
+  Put(out, hash.second);
+}
+
+// Half of the hash is enough: the reader of a history compares the keys.
+inline void SetKeyIndexHistoryKey(std::string& out, std::uint64_t build_id, const KeyHash& hash,
+                                  Offset offset) {
+  out.assign(1, kKeyIndexHistoryPrefix);
+  Put(out, build_id);
+  Put(out, hash.first);
+  Put(out, offset.value());
+}
+
 inline std::string KeyIndexTimerKey(std::uint64_t build_id, TimestampMs time, Offset offset) {
   std::string out = KeyIndexNumbered(kKeyIndexTimerPrefix, build_id);
   Put(out, time);
@@ -46,13 +64,16 @@ inline Offset KeyIndexOffsetOf(std::string_view key) {
   return Offset(ValueReader(key.substr(key.size() - sizeof(Offset))).Read<std::int64_t>());
 }
 
-inline std::string EncodeTimer(std::string_view key, std::string_view value,
-                               const records::HeaderRange& headers) {
+inline std::string EncodeTimer(const records::RecordView& record, bool was_compressed,
+                               std::uint8_t refusals) {
   std::string out;
-  PutSized(out, key);
-  PutSized(out, value);
-  PutSized(out, AsText(headers.bytes()));
-  Put(out, headers.size());
+  PutSized(out, record.key.value_or(""));
+  PutSized(out, record.value.value_or(""));
+  PutSized(out, AsText(record.headers.bytes()));
+  Put(out, record.headers.size());
+  if (!was_compressed && refusals == 0) return out;
+  Put(out, static_cast<std::uint8_t>(was_compressed));
+  Put(out, refusals);
   return out;
 }
 
@@ -64,6 +85,10 @@ inline Result<Timer> DecodeTimer(std::string_view key, std::string_view value) {
               .value = in.ReadSized(),
               .header_bytes = in.ReadSized(),
               .header_count = in.Read<std::int32_t>()};
+  if (in.HasMore()) {
+    timer.was_compressed = in.Read<std::uint8_t>() != 0;
+    timer.refusals = in.Read<std::uint8_t>();
+  }
   GNEISS_RETURN_IF_ERROR(position.Finish("timer key"));
   GNEISS_RETURN_IF_ERROR(in.Finish("timer"));
   return timer;
@@ -81,6 +106,7 @@ struct KeyIndexCheckpoint {
   // Random, and new with each rebuild. So iterators can ignore range deletions.
   std::uint64_t build_id = 0;
   std::int64_t timers = 0;
+  std::int64_t postponed_timers = 0;  // stored only if there are any
 
   bool operator==(const KeyIndexCheckpoint&) const = default;
 
@@ -94,6 +120,7 @@ struct KeyIndexCheckpoint {
     Put(out, static_cast<std::uint8_t>(use));
     Put(out, build_id);
     Put(out, timers);
+    if (postponed_timers != 0) Put(out, postponed_timers);
     return out;
   }
 
@@ -110,6 +137,7 @@ struct KeyIndexCheckpoint {
       checkpoint.build_id = in.Read<std::uint64_t>();
       checkpoint.timers = in.Read<std::int64_t>();
     }
+    if (in.HasMore()) checkpoint.postponed_timers = in.Read<std::int64_t>();
     GNEISS_RETURN_IF_ERROR(in.Finish("key index checkpoint"));
     return checkpoint;
   }
@@ -119,11 +147,13 @@ struct KeyIndexEntry {
   Offset offset{};
   bool is_tombstone = false;
   std::optional<TimestampMs> timer{};  // its time
+  bool is_postponed = false;
 
   std::string Encode() const {
     std::string out;
     Put(out, is_tombstone ? ~offset.value() : offset.value());
     if (timer) Put(out, *timer);
+    if (is_postponed) Put(out, std::uint8_t{1});
     return out;
   }
 
@@ -131,8 +161,9 @@ struct KeyIndexEntry {
     ValueReader in(value);
     const auto stored = in.Read<std::int64_t>();
     const auto time = in.HasMore() ? std::optional(in.Read<std::int64_t>()) : std::nullopt;
+    const bool is_postponed = in.HasMore() && in.Read<std::uint8_t>() != 0;
     GNEISS_RETURN_IF_ERROR(in.Finish("key index entry"));
-    return KeyIndexEntry{Offset(stored < 0 ? ~stored : stored), stored < 0, time};
+    return KeyIndexEntry{Offset(stored < 0 ? ~stored : stored), stored < 0, time, is_postponed};
   }
 };
 

@@ -12,12 +12,9 @@ void IndexWrite::Add(const records::RecordView& record) {
   if (checkpoint_.use == KeyUse::kTimers) {
     const auto time =
         record.value ? records::DeliverAtOf(record.headers).value_or(std::nullopt) : std::nullopt;
-    return Replace(EntryOf(*record.key), record, time);
+    return Replace(EntryOf(*record.key), record, time, is_compressed_, 0);
   }
-  writes_[store_.EntryKey(partition_, *record.key)] =
-      format::KeyIndexEntry{record.offset, !record.value.has_value()}.Encode();
-  if (checkpoint_.use == KeyUse::kHistory)
-    writes_[store_.HistoryKey(checkpoint_.build_id, *record.key, record.offset)] = "";
+  keys_.Add(record);
 }
 
 void IndexWrite::Postpone(const Timer& timer, TimestampMs time) {
@@ -26,7 +23,8 @@ void IndexWrite::Postpone(const Timer& timer, TimestampMs time) {
   Replace(
       entry,
       {.offset = timer.offset, .key = timer.key, .value = timer.value, .headers = timer.headers()},
-      time);
+      time, timer.was_compressed,
+      static_cast<std::uint8_t>(std::min(timer.refusals + 1, UINT8_MAX)));
 }
 
 format::KeyIndexEntry& IndexWrite::EntryOf(std::string_view key) {
@@ -39,16 +37,19 @@ format::KeyIndexEntry& IndexWrite::EntryOf(std::string_view key) {
 }
 
 void IndexWrite::Replace(format::KeyIndexEntry& entry, const records::RecordView& record,
-                         std::optional<TimestampMs> time) {
+                         std::optional<TimestampMs> time, bool was_compressed,
+                         std::uint8_t refusals) {
   if (entry.timer) {
     writes_[format::KeyIndexTimerKey(checkpoint_.build_id, *entry.timer, entry.offset)].reset();
     --checkpoint_.timers;
   }
-  entry = {record.offset, !record.value.has_value(), time};
+  if (entry.is_postponed) --checkpoint_.postponed_timers;
+  entry = {record.offset, !record.value.has_value(), time, refusals > 0};
+  if (entry.is_postponed) ++checkpoint_.postponed_timers;
   writes_[store_.EntryKey(partition_, *record.key)] = entry.Encode();
   if (!time) return;
   writes_[format::KeyIndexTimerKey(checkpoint_.build_id, *time, record.offset)] =
-      format::EncodeTimer(*record.key, *record.value, record.headers);
+      format::EncodeTimer(record, was_compressed, refusals);
   ++checkpoint_.timers;
   first_timer_ = std::min(first_timer_, {*time, record.offset});
 }
@@ -56,6 +57,12 @@ void IndexWrite::Replace(format::KeyIndexEntry& entry, const records::RecordView
 Status IndexWrite::Commit() {
   GNEISS_RETURN_IF_ERROR(status_);
   rocksdb::WriteBatch batch;
+  const auto put = [&batch](std::string_view key, std::string_view value) {
+    batch.Put(key, value);
+  };
+  keys_.Sort();
+  if (checkpoint_.use == KeyUse::kHistory) keys_.WriteHistory(checkpoint_.build_id, put);
+  keys_.WriteNewest(partition_, put);
   for (const auto& [key, value] : writes_) value ? batch.Put(key, *value) : batch.Delete(key);
   return store_.Commit(std::move(batch), partition_, checkpoint_);
 }

@@ -89,13 +89,15 @@ bool RocksKeyIndex::HasRoom(const PartitionLog& log, ProducerId producer) const 
 }
 
 Status RocksKeyIndex::ReadBelowTail(const PartitionLog& log, const KeyTail::Pin& pin,
-                                    const StoreReader& read) {
+                                    const StoreReader& read, ReadTier tier) {
   std::optional<Checkpoint> after;
-  GNEISS_RETURN_IF_ERROR(ReadStore([&](const KeyStore& store) {
-    Status status = read(store);
-    after = store.FindCheckpoint(PartitionOf(log));
-    return status;
-  }));
+  GNEISS_RETURN_IF_ERROR(ReadStore(
+      [&](const KeyStore& store) {
+        Status status = read(store);
+        after = store.FindCheckpoint(PartitionOf(log));
+        return status;
+      },
+      tier));
   if (!after || after->build_id != pin.tail().build_id() ||
       Rocks(log).key_view().tail.get() != &pin.tail())
     return NotCovered();
@@ -103,29 +105,46 @@ Status RocksKeyIndex::ReadBelowTail(const PartitionLog& log, const KeyTail::Pin&
 }
 
 Result<std::unique_ptr<PreparedKeys>> RocksKeyIndex::Prepare(const PartitionLog& log,
-                                                             std::span<const KeyedRecord> batch) {
+                                                             std::span<const KeyedRecord> batch,
+                                                             ReadTier tier) {
   GNEISS_ASSIGN_OR_RETURN(const auto tail, TailOf(log));
   auto append = std::make_unique<TailAppend>(tail);
   append->records.reserve(batch.size());
   const std::string partition = PartitionOf(log);
+  std::vector<std::size_t> unknown;  // to the tail
+  for (const auto& [key, is_tombstone, expected] : batch) {
+    const auto index = static_cast<std::int32_t>(append->records.size());
+    TailRecord& record =
+        append->records.emplace_back(tail->Hash(key), index, is_tombstone, expected);
+    if (!expected) continue;
+    const KeyTail::Key known = tail->Find(record.hash);
+    // Its consumer may have got it already. Whether the key is free shows when the delivery ends.
+    if (known.is_being_delivered && *expected == kNoOffset)
+      return Fail(Errc::kWouldBlock, "the key's timer is being delivered");
+    record.indexed = known.committed;
+    if (record.indexed.offset == kNoOffset) unknown.push_back(static_cast<std::size_t>(index));
+  }
   const auto read = [&](const KeyStore& store) -> Status {
-    for (const auto& [key, is_tombstone, expected] : batch) {
-      const auto index = static_cast<std::int32_t>(append->records.size());
-      append->records.push_back({tail->Hash(key), index, is_tombstone, expected});
-      if (!expected) continue;
-      GNEISS_ASSIGN_OR_RETURN(const auto entry, store.GetEntry(partition, key));
-      if (entry) append->records.back().indexed = {entry->offset, entry->is_tombstone};
+    const auto look_up = [&](std::size_t i) -> Status {
+      GNEISS_ASSIGN_OR_RETURN(const auto entry, store.GetEntry(partition, batch[i].key));
+      if (entry) append->records[i].indexed = {entry->offset, entry->is_tombstone};
+      return {};
+    };
+    if (tier == ReadTier::kAll && unknown.size() > 1) {  // so that the disk reads them all at once
+      const CachedReadFileSystem::CachedReadsOnly cached_only(/*reads_ahead=*/true);
+      std::erase_if(unknown, [&](std::size_t i) { return look_up(i).has_value(); });
     }
+    for (const std::size_t i : unknown) GNEISS_RETURN_IF_ERROR(look_up(i));
     return {};
   };
-  GNEISS_RETURN_IF_ERROR(ReadBelowTail(log, append->pin, read));
-  GNEISS_RETURN_IF_ERROR(VerifyConflicts(log, batch, *append));
+  GNEISS_RETURN_IF_ERROR(ReadBelowTail(log, append->pin, read, tier));
+  GNEISS_RETURN_IF_ERROR(VerifyConflicts(log, batch, *append, tier));
   return append;
 }
 
 // The entry of a lost record would block its key for ever.
 Status RocksKeyIndex::VerifyConflicts(const PartitionLog& log, std::span<const KeyedRecord> batch,
-                                      const TailAppend& append) {
+                                      const TailAppend& append, ReadTier tier) {
   int verified = 0;
   for (std::size_t i = 0; i < batch.size() && verified < kVerifiedConflictsMax; ++i) {
     const TailRecord& record = append.records[i];
@@ -135,6 +154,7 @@ Status RocksKeyIndex::VerifyConflicts(const PartitionLog& log, std::span<const K
     };
     if (!record.expected || record.indexed.Matches(*record.expected) || is_decided_by_tail())
       continue;
+    if (tier == ReadTier::kMemory) return Fail(Errc::kWouldBlock, "a conflict needs the log");
     ++verified;
     ScanBudget one_batch{1};
     const auto found = ScanForKey(log, batch[i].key, offset, offset + 1, one_batch);

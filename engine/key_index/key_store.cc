@@ -6,14 +6,17 @@
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/listener.h>
 #include <rocksdb/table.h>
+#include <rocksdb/table_properties.h>
 
 #include <algorithm>
 #include <system_error>
+#include <thread>
 #include <utility>
 
 #include "engine/base/rocks_status.h"
 #include "engine/database/database.h"
 #include "engine/rocks/rocks_options.h"
+#include "protocol/base/clock.h"
 #include "protocol/base/process_memory.h"
 
 namespace gneiss::engine {
@@ -65,6 +68,45 @@ class ObsoleteKeyFilterFactory final : public rocksdb::CompactionFilterFactory {
   const KeyStore& store_;
 };
 
+// Flushes and compactions give way to requests about every 100 microseconds. Otherwise a request
+// that wakes on their core waits for the end of their time slice. A thread that yields gets little
+// of a busy core, so a file gives away at most three times what it has run.
+class YieldingCollector final : public rocksdb::TablePropertiesCollector {
+ public:
+  const char* Name() const override { return "gneiss.Yielding"; }
+
+  rocksdb::Status AddUserKey(const rocksdb::Slice& /*key*/, const rocksdb::Slice& /*value*/,
+                             rocksdb::EntryType /*type*/, rocksdb::SequenceNumber /*sequence*/,
+                             std::uint64_t /*file_size*/) override {
+    constexpr std::uint64_t kEntriesPerTurn = 256;
+    if (++entries_ % kEntriesPerTurn != 0) return rocksdb::Status::OK();
+    const TimePoint now = Clock::System().Now();
+    if (4 * given_away_ <= 3 * (now - begun_)) {
+      std::this_thread::yield();
+      given_away_ += Clock::System().Now() - now;
+    }
+    return rocksdb::Status::OK();
+  }
+  rocksdb::Status Finish(rocksdb::UserCollectedProperties* /*properties*/) override {
+    return rocksdb::Status::OK();
+  }
+  rocksdb::UserCollectedProperties GetReadableProperties() const override { return {}; }
+
+ private:
+  const TimePoint begun_ = Clock::System().Now();
+  TimePoint::duration given_away_{};
+  std::uint64_t entries_ = 0;
+};
+
+class YieldingCollectorFactory final : public rocksdb::TablePropertiesCollectorFactory {
+ public:
+  const char* Name() const override { return "gneiss.Yielding"; }
+
+  rocksdb::TablePropertiesCollector* CreateTablePropertiesCollector(Context /*context*/) override {
+    return new YieldingCollector();
+  }
+};
+
 // The store is reopened after an error. RocksDB's own recovery could keep it from closing.
 class NoAutomaticRecovery final : public rocksdb::EventListener {
  public:
@@ -86,11 +128,12 @@ rocksdb::Options KeyStoreOptions(const KeyStore& store) {
   // An open file holds up to 1 MiB.
   options.max_open_files = static_cast<int>(std::clamp<std::size_t>(memory / 8 >> 20, 32, 256));
   options.table_cache_numshardbits = 0;
-  options.num_levels = 6;
+  options.num_levels = format::kKeyIndexLevels;
   options.level_compaction_dynamic_level_bytes = true;
   // Short compactions, because the stores share RocksDB's background threads.
   options.max_bytes_for_level_base = 64 << 20;
   options.target_file_size_base = 16 << 20;
+  options.bytes_per_sync = 256 << 10;  // or the fsyncs of the logs would wait behind a whole SST
   rocksdb::BlockBasedTableOptions table;
   // Lookups are random, so the page cache is enough. Filters and indexes stay with the open files:
   // in a block cache they cost each lookup more than its read.
@@ -114,10 +157,13 @@ Result<std::optional<Value>> DecodeIfFound(const rocksdb::Status& status, std::s
 
 Result<std::shared_ptr<KeyStore>> KeyStore::Open(const std::filesystem::path& directory) {
   auto store = std::make_shared<KeyStore>();
-  const rocksdb::Options options = KeyStoreOptions(*store);
+  rocksdb::Options options = KeyStoreOptions(*store);
+  store->table_options_ = options;
+  store->table_options_.compaction_filter_factory.reset();
+  options.table_properties_collector_factories = {std::make_shared<YieldingCollectorFactory>()};
   const rocksdb::ColumnFamilyDescriptor family(rocksdb::kDefaultColumnFamilyName, options);
-  GNEISS_ASSIGN_OR_RETURN(const auto database, Database::Open(directory, options, options, {family},
-                                                              rocksdb::FileSystem::Default()));
+  GNEISS_ASSIGN_OR_RETURN(const auto database,
+                          Database::Open(directory, options, options, {family}, store->files_));
   if (database->file_system().HasUnreadableTables())
     return Fail(Errc::kCorrupt, "an SST of " + directory.string() + " is unreadable");
   store->db_ = {database, &database->db()};
@@ -205,10 +251,8 @@ std::optional<format::KeyIndexCheckpoint> KeyStore::FindCheckpoint(
 }
 
 std::string KeyStore::EntryKey(const std::string& partition, std::string_view key) const {
-  const KeyHash hash = hasher_(key);
-  std::string out = format::kKeyIndexEntryPrefix + partition;
-  format::Put(out, hash.first);
-  format::Put(out, hash.second);
+  std::string out;
+  format::SetKeyIndexEntryKey(out, partition, hasher_(key));
   return out;
 }
 
@@ -235,10 +279,8 @@ Result<std::optional<format::KeyIndexEntry>> KeyStore::GetEntry(const std::strin
 
 std::string KeyStore::HistoryKey(std::uint64_t build_id, std::string_view key,
                                  Offset offset) const {
-  // Half of the hash is enough: the reader of a history compares the keys.
-  std::string out = format::KeyIndexNumbered(format::kKeyIndexHistoryPrefix, build_id);
-  format::Put(out, hasher_(key).first);
-  format::Put(out, offset.value());
+  std::string out;
+  format::SetKeyIndexHistoryKey(out, build_id, hasher_(key), offset);
   return out;
 }
 
@@ -246,6 +288,17 @@ Status KeyStore::Commit(rocksdb::WriteBatch batch, const std::string& partition,
                         const format::KeyIndexCheckpoint& checkpoint) {
   batch.Put(format::kKeyIndexCheckpointPrefix + partition, checkpoint.Encode());
   GNEISS_RETURN_IF_ERROR(FromRocks(Write(batch), "write to the key index"));
+  const MutexLock lock(mutex_);
+  checkpoints_[partition] = checkpoint;
+  return {};
+}
+
+Status KeyStore::Ingest(const std::vector<std::string>& files, const std::string& partition,
+                        const format::KeyIndexCheckpoint& checkpoint) {
+  rocksdb::IngestExternalFileOptions options;
+  options.move_files = true;
+  options.write_global_seqno = false;
+  GNEISS_RETURN_IF_ERROR(FromRocks(db_->IngestExternalFile(files, options), "load the key index"));
   const MutexLock lock(mutex_);
   checkpoints_[partition] = checkpoint;
   return {};

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "engine/base/key_hash.h"
+#include "engine/files/cached_reads.h"
 #include "engine/format/key_index_format.h"
 #include "protocol/base/mutex.h"
 
@@ -27,6 +28,10 @@ class KeyStore {
   using Checkpoints = std::map<std::string, format::KeyIndexCheckpoint, std::less<>>;
 
   static Result<std::shared_ptr<KeyStore>> Open(const std::filesystem::path& directory);
+
+  const KeyHasher& hasher() const { return hasher_; }
+  const rocksdb::Options& table_options() const { return table_options_; }  // for Ingest's files
+  const CachedReadFileSystem& files() const { return *files_; }
 
   Checkpoints checkpoints() const EXCLUDES(mutex_);
   std::optional<format::KeyIndexCheckpoint> FindCheckpoint(const std::string& partition) const
@@ -51,6 +56,9 @@ class KeyStore {
 
   Status Commit(rocksdb::WriteBatch batch, const std::string& partition,
                 const format::KeyIndexCheckpoint& checkpoint) EXCLUDES(mutex_);
+  // As Commit, for SSTs that have the entries and the checkpoint. Moves them, and is durable.
+  Status Ingest(const std::vector<std::string>& files, const std::string& partition,
+                const format::KeyIndexCheckpoint& checkpoint) EXCLUDES(mutex_);
   Status Drop(const std::vector<std::string>& partitions) EXCLUDES(mutex_);
 
  private:
@@ -59,6 +67,8 @@ class KeyStore {
   rocksdb::Status Write(rocksdb::WriteBatch& batch);
   Status LoadCheckpoints() EXCLUDES(mutex_);
 
+  const std::shared_ptr<CachedReadFileSystem> files_ = std::make_shared<CachedReadFileSystem>();
+  rocksdb::Options table_options_;
   KeyHasher hasher_{0, 0};
   std::uint64_t write_number_ = 0;  // the writer's
   mutable Mutex mutex_;

@@ -33,18 +33,27 @@ Status RocksKeyIndex::ScanTimers(const PartitionLog& log, const std::shared_ptr<
   });
 }
 
-bool RocksKeyIndex::MayHaveDueTimers(const PartitionLog& log, TimestampMs now) const {
+bool RocksKeyIndex::MayHaveDueTimers(const PartitionLog& log, TimestampMs now,
+                                     bool has_filter) const {
   const std::shared_ptr<KeyTail> tail = Rocks(log).key_view().tail;
-  return tail != nullptr && tail->timer_cursor().position().first <= now;
+  return tail != nullptr && tail->timer_cursor().position(has_filter).first <= now;
 }
 
-Result<DueTimers> RocksKeyIndex::ReadDue(const PartitionLog& log, TimestampMs now) {
+std::shared_ptr<const void> RocksKeyIndex::MarkDelivering(const PartitionLog& log,
+                                                          std::span<const std::string_view> keys) {
+  const std::shared_ptr<KeyTail> tail = Rocks(log).key_view().tail;
+  return tail == nullptr ? nullptr : tail->MarkDelivering(keys);
+}
+
+Result<DueTimers> RocksKeyIndex::ReadDue(const PartitionLog& log, TimestampMs now,
+                                         const TimerFilter& skips) {
   GNEISS_ASSIGN_OR_RETURN(const auto tail, TailOf(log));
   DueTimers due;
   std::size_t bytes = 0;
   const TimerCursor::Position end{now + kTimerLookaheadMs, Offset(0)};
   TimerCursor::Position first = end;
   const auto add = [&](Timer timer, bool is_in_transaction) {
+    if (skips && timer.time <= now && skips(timer)) return true;
     first = std::min(first, {timer.time, timer.offset});
     if (timer.time > now) return false;
     if (is_in_transaction) return true;
@@ -53,8 +62,10 @@ Result<DueTimers> RocksKeyIndex::ReadDue(const PartitionLog& log, TimestampMs no
     due.timers.push_back(std::move(timer));
     return due.timers.size() < kDueTimersMax;
   };
-  GNEISS_RETURN_IF_ERROR(ScanTimers(log, tail, tail->timer_cursor().BeginScan(), end, add));
-  tail->timer_cursor().EndScan(first);
+  TimerCursor& cursor = tail->timer_cursor();
+  const bool is_filtered = skips != nullptr;
+  GNEISS_RETURN_IF_ERROR(ScanTimers(log, tail, cursor.BeginScan(is_filtered), end, add));
+  cursor.EndScan(first, is_filtered);
   if (first.first <= now) due.oldest = first.first;
   return due;
 }
@@ -73,28 +84,29 @@ Result<std::vector<TimestampOffset>> RocksKeyIndex::ListTimers(const PartitionLo
 }
 
 Status RocksKeyIndex::Postpone(const PartitionLog& log, std::span<const Timer> timers,
-                               TimestampMs time) {
+                               const std::function<TimestampMs(const Timer&)>& new_time) {
   const MutexLock turn(turn_mutex_);
   const MutexLock lock(write_mutex_);
   GNEISS_ASSIGN_OR_RETURN(const auto tail, TailOf(log));
   const auto last = failure() ? std::nullopt : store_->FindCheckpoint(PartitionOf(log));
   if (!last) return NotCovered();
   IndexWrite write(*store_, PartitionOf(log), *last);
-  for (const Timer& timer : timers) write.Postpone(timer, time);
+  for (const Timer& timer : timers) write.Postpone(timer, new_time(timer));
   GNEISS_RETURN_IF_ERROR(NoteFailure(write.Commit()));
   tail->timer_cursor().OnAdded(write.first_timer());
   return {};
 }
 
-Result<std::int64_t> RocksKeyIndex::CountTimers(const PartitionLog& log) {
+Result<TimerCounts> RocksKeyIndex::CountTimers(const PartitionLog& log) {
   GNEISS_ASSIGN_OR_RETURN(const auto tail, TailOf(log));
-  std::int64_t count = 0;
+  TimerCounts counts;
   const auto read = [&](const KeyStore& store) {
-    count = store.FindCheckpoint(PartitionOf(log)).value_or(Checkpoint()).timers;
+    const Checkpoint last = store.FindCheckpoint(PartitionOf(log)).value_or(Checkpoint());
+    counts = {last.timers, last.postponed_timers};
     return Status();
   };
   GNEISS_RETURN_IF_ERROR(ReadBelowTail(log, KeyTail::Pin(tail), read));
-  return count;
+  return counts;
 }
 
 }  // namespace gneiss::engine

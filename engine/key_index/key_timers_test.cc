@@ -41,7 +41,7 @@ TEST_F(KeyTimersTest, AreDueByTimeThenOffsetAndFollowTheirKeys) {
   Index();
   EXPECT_EQ(index_->ListTimers(*log_, 9).value().at(0).offset, Offset(4));
   EXPECT_EQ(DueIn(20), "ab");
-  EXPECT_EQ(index_->CountTimers(*log_).value(), 2);
+  EXPECT_EQ(index_->CountTimers(*log_).value().pending, 2);
 }
 
 TEST_F(KeyTimersTest, OnlyCommittedRecordsScheduleOrCancel) {

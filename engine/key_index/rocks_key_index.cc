@@ -16,6 +16,9 @@ namespace gneiss::engine {
 namespace {
 
 constexpr std::int64_t kKeyIndexStepBytes = 512 << 10;
+// Other logs are indexed in between.
+constexpr std::chrono::milliseconds kBulkLoadWait{10};
+constexpr std::chrono::seconds kBulkLoadRetryInterval{5};
 
 format::KeyIndexCheckpoint FirstCheckpoint(KeyUse use) {
   if (use == KeyUse::kLookups) return {};
@@ -64,6 +67,12 @@ Result<bool> RocksKeyIndex::Update(const PartitionLog& log) {
   turn_mutex_.unlock();
   GNEISS_RETURN_IF_ERROR(OpenStore());
   const std::string partition = PartitionOf(log);
+  if (bulk_load_ != nullptr) {
+    // The next bulk load goes to the next log that needs one.
+    const bool is_own = bulk_load_->source().partition == partition;
+    GNEISS_RETURN_IF_ERROR(FinishBulkLoad(is_own ? kBulkLoadWait : std::chrono::milliseconds(0)));
+    if (is_own) return true;
+  }
   const RocksPartitionLog::KeyView view = Rocks(log).key_view();
   const LogOffsets offsets = log.offsets();
   const auto last = store_->FindCheckpoint(partition);
@@ -76,19 +85,21 @@ Result<bool> RocksKeyIndex::Update(const PartitionLog& log) {
     GNEISS_RETURN_IF_ERROR(NoteFailure(store_->Drop({partition})));
     return true;
   }
-  IndexWrite write(*store_, partition, last ? *last : FirstCheckpoint(view.use));
-  Checkpoint& next = write.checkpoint();
+  const Checkpoint first = last ? *last : FirstCheckpoint(view.use);
+  const Offset from = std::max(offsets.log_start, first.end);
+  if (view.use != KeyUse::kTimers && offsets.last_stable - from > budget_->limits.bulk_offsets &&
+      LoadInBulk(
+          {progress_[partition].log.lock(), partition, view.generation, offsets, last, first}))
+    return true;
+  IndexWrite write(*store_, partition, first);
   ScanBudget budget{kKeyIndexStepBytes};
-  const Result<Offset> end =
-      ScanCommitted(log, std::max(offsets.log_start, next.end), offsets.last_stable, budget,
-                    std::bind_front(&IndexWrite::Add, &write));
+  const Result<Offset> end = ScanCommitted(log, from, offsets.last_stable, budget,
+                                           std::bind_front(&IndexWrite::Add, &write),
+                                           std::bind_front(&IndexWrite::OnBatch, &write));
   if (!end && end.error().code == Errc::kOutOfRange) return false;  // the next call retries
   if (!end) return std::unexpected(end.error());
-  next.end = *end;
-  next.last_epoch = log.EpochAt(*end - 1);
-  next.log_start = offsets.log_start;
-  next.clean_end = offsets.clean_end;
-  next.rewind_id = offsets.rewind_id;
+  Checkpoint& next = write.checkpoint();
+  next = NextCheckpoint(next, log, offsets, *end);
   // After a truncation since the check above, that epoch would vouch for other records.
   if (Rocks(log).key_view().generation != view.generation) return true;
   const bool has_tail = view.use != KeyUse::kLookups;
@@ -102,8 +113,41 @@ Result<bool> RocksKeyIndex::Update(const PartitionLog& log) {
   return is_behind || is_loading;
 }
 
-Status RocksKeyIndex::ReadStore(const StoreReader& read) {
+bool RocksKeyIndex::LoadInBulk(BulkLoad::Source source) {
+  if (Clock::System().Now() < progress_[source.partition].next_bulk_load) return false;
+  if (bulk_load_ == nullptr)
+    bulk_load_ = std::make_unique<BulkLoad>(std::move(source), *store_, directory_);
+  return true;
+}
+
+Status RocksKeyIndex::FinishBulkLoad(std::chrono::milliseconds wait) {
+  const std::optional<Result<BulkLoad::Tables>> tables = bulk_load_->Take(wait);
+  if (!tables) return {};
+  const std::unique_ptr<BulkLoad> load = std::move(bulk_load_);
+  const BulkLoad::Source& source = load->source();
+  if (!*tables) {  // ordinary steps go on, and report the error if it stays
+    progress_[source.partition].next_bulk_load = Clock::System().Now() + kBulkLoadRetryInterval;
+    return {};
+  }
+  if (source.log->key_view().generation != source.generation ||
+      store_->FindCheckpoint(source.partition) != source.stored)
+    return {};
+  return NoteFailure(store_->Ingest((*tables)->files, source.partition, (*tables)->checkpoint));
+}
+
+void RocksKeyIndex::CancelBulkLoad() {
+  const MutexLock lock(write_mutex_);
+  bulk_load_.reset();
+}
+
+Status RocksKeyIndex::ReadStore(const StoreReader& read, ReadTier tier) {
   if (failure()) return NotCovered();  // without the lock, for which the writer may be waiting
+  if (tier == ReadTier::kMemory) {
+    const std::shared_lock lock(store_mutex_, std::try_to_lock);
+    if (!lock || store_ == nullptr || store_->files().IsOpeningTable()) return NotCovered();
+    const CachedReadFileSystem::CachedReadsOnly cached_only;
+    return read(*store_) ? Status() : NotCovered();
+  }
   const std::shared_lock lock(store_mutex_);
   if (store_ == nullptr || !NoteFailure(read(*store_))) return NotCovered();
   return {};
@@ -133,6 +177,7 @@ std::optional<Error> RocksKeyIndex::failure() {
 
 // Returns the previous store, so that it is closed outside the mutex.
 std::shared_ptr<KeyStore> RocksKeyIndex::ReplaceStore(std::shared_ptr<KeyStore> store) {
+  bulk_load_.reset();
   const std::lock_guard exclusive(store_mutex_);
   // A reopened store may have fewer writes, or one that had failed.
   for (const auto& [partition, progress] : progress_) {

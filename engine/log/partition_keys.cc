@@ -10,7 +10,22 @@ namespace gneiss::engine {
 
 RocksPartitionLog::KeyView RocksPartitionLog::key_view() const {
   const MutexLock lock(mutex_);
-  return {config_.key_use, !follows_, keys_.generation, keys_.tail};
+  return {config_.key_use, !follows_, keys_.generation, keys_.tail, keys_.indexed_end};
+}
+
+std::optional<Offset> IndexedEndOf(const PartitionLog& log) {
+  const auto* const rocks = dynamic_cast<const RocksPartitionLog*>(&log);
+  if (rocks == nullptr) return std::nullopt;
+  const RocksPartitionLog::KeyView view = rocks->key_view();
+  return view.use == KeyUse::kLookups ? std::nullopt : std::optional(view.indexed_end);
+}
+
+bool IsKeyIndexBehind(const PartitionLog& log) {
+  const std::optional<Offset> end = IndexedEndOf(log);
+  if (!end) return false;
+  const LogOffsets offsets = log.offsets();
+  return offsets.last_stable - std::max(*end, offsets.log_start) >
+         KeyTailLimits().unindexed_offsets;
 }
 
 bool RocksPartitionLog::InstallKeyTail(std::shared_ptr<KeyTail> tail, Offset end,

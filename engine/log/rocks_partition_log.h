@@ -150,6 +150,7 @@ class RocksPartitionLog final : public ReplicaLog, public Recoverable {
     bool leads = false;
     std::uint64_t generation = 0;   // another one: what was read of the log's end may be wrong
     std::shared_ptr<KeyTail> tail;  // null: appends of records are refused
+    Offset indexed_end{0};
   };
   KeyView key_view() const EXCLUDES(mutex_);
   // `tail` has the keys up to `end`, and gets all later ones. False if the log has moved on.

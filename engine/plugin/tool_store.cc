@@ -10,6 +10,7 @@
 
 #include "engine/base/rocks_status.h"
 #include "engine/format/format.h"
+#include "engine/format/key_index_format.h"
 #include "engine/rocks/log_filter.h"
 #include "engine/rocks/rocks_options.h"
 
@@ -129,6 +130,8 @@ ToolOptions OptionsFor(const fs::path& database) {
 
   ToolOptions tool;
   tool.options = store ? rocksdb::Options(StoreDbOptions(budget), partition) : MetadataOptions();
+  if ((database / "").parent_path().filename() == kKeyIndexDirectory)
+    tool.options.num_levels = format::kKeyIndexLevels;
   tool.options.create_if_missing = false;
   tool.options.create_missing_column_families = false;
   for (const std::string& name : names) {

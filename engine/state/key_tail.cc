@@ -29,7 +29,26 @@ bool KeyTail::HasRoom(ProducerId producer, Offset last_stable) const {
 KeyTail::Key KeyTail::Find(const KeyHash& hash) const {
   const MutexLock lock(mutex_);
   const auto found = keys_.find(hash);
-  return found == keys_.end() ? Key() : found->second;
+  Key key = found == keys_.end() ? Key() : found->second;
+  const std::shared_ptr<const KeySet> delivering = delivering_.lock();
+  key.is_being_delivered = delivering != nullptr && delivering->contains(hash);
+  return key;
+}
+
+bool KeyTail::MayHave(const KeyHash& hash, Offset from) const {
+  const MutexLock lock(mutex_);
+  if (from < trimmed_to_) return true;
+  const auto found = keys_.find(hash);
+  return found != keys_.end() &&
+         (found->second.committed.offset >= from || found->second.open_transactions > 0);
+}
+
+std::shared_ptr<const void> KeyTail::MarkDelivering(std::span<const std::string_view> keys) {
+  const auto hashes = std::make_shared<KeySet>(keys.size());
+  for (const std::string_view key : keys) hashes->insert(Hash(key));
+  const MutexLock lock(mutex_);
+  delivering_ = hashes;
+  return hashes;
 }
 
 Offset KeyTail::FindInOtherTransaction(const KeyHash& hash,

@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <boost/unordered/unordered_flat_map.hpp>
+#include <boost/unordered/unordered_flat_set.hpp>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -33,7 +34,7 @@ struct TailRecord {
   std::int32_t offset_delta = 0;
   bool is_tombstone = false;
   std::optional<Offset> expected{};
-  KeyVersion indexed{};  // with `expected`
+  KeyVersion indexed{};  // with `expected`: from the index, or from the tail before the append
 };
 
 // What the tails of one broker share.
@@ -64,6 +65,7 @@ class KeyTail {
   struct Key {
     KeyVersion committed{};  // or outside of a transaction
     std::int32_t open_transactions = 0;
+    bool is_being_delivered = false;  // set only by Find
   };
 
   KeyTail(std::shared_ptr<TailBudget> budget, std::uint64_t build_id)
@@ -79,6 +81,11 @@ class KeyTail {
 
   bool HasRoom(ProducerId producer, Offset last_stable) const EXCLUDES(mutex_);
   Key Find(const KeyHash& hash) const EXCLUDES(mutex_);
+  // False if the log has no record of the key from `from` on, other than aborted ones.
+  bool MayHave(const KeyHash& hash, Offset from) const EXCLUDES(mutex_);
+  // As KeyIndex::MarkDelivering. Replaces the earlier mark.
+  std::shared_ptr<const void> MarkDelivering(std::span<const std::string_view> keys)
+      EXCLUDES(mutex_);
   // `header` has the base offset that the batch would get.
   std::vector<KeyConflict> Check(const records::BatchHeader& header,
                                  std::span<const TailRecord> batch, Offset log_start) const
@@ -95,6 +102,7 @@ class KeyTail {
   };
   template <class Value>
   using ByKey = boost::unordered_flat_map<KeyHash, Value, FirstWord>;
+  using KeySet = boost::unordered_flat_set<KeyHash, FirstWord>;
 
   // The offset of the key's record in another open transaction than the batch's, or kNoOffset.
   Offset FindInOtherTransaction(const KeyHash& hash, const records::BatchHeader& header) const
@@ -110,6 +118,7 @@ class KeyTail {
   mutable Mutex mutex_;
   ByKey<Key> keys_ GUARDED_BY(mutex_);
   std::map<ProducerId, ByKey<KeyVersion>> transactions_ GUARDED_BY(mutex_);  // open ones
+  std::weak_ptr<const KeySet> delivering_ GUARDED_BY(mutex_);
   std::multiset<Offset> pins_ GUARDED_BY(mutex_);
   Offset indexed_end_ GUARDED_BY(mutex_){0};
   Offset trimmed_to_ GUARDED_BY(mutex_){0};

@@ -265,6 +265,29 @@ groups:
           summary: 'An unclean leader election in {{ $labels.job }} may have lost records'
           runbook: docs/troubleshooting.md#records-are-missing
 
+  - name: gneiss-events
+    rules:
+      - alert: GneissTimersStalled
+        expr: max by (job, topic, reason) (gneiss_delay_stalled_partitions) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Timers of {{ $labels.topic }} cannot be delivered ({{ $labels.reason }})'
+          runbook: docs/events.md#timers-that-do-not-arrive
+      - alert: GneissTimersOverdue
+        expr: max by (job, topic) (gneiss_delay_overdue_seconds) > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Timers of {{ $labels.topic }} are {{ $value | humanizeDuration }} late'
+          runbook: docs/events.md#timers-that-do-not-arrive
+      - alert: GneissIneffectiveEventHeaders
+        expr: increase(gneiss_topic_ineffective_header_batches_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'A producer sends {{ $labels.topic }} gneiss.* headers that have no effect'
+          runbook: docs/events.md#headers
+
   - name: gneiss-upstream
     rules:
       # A broker that leads no linked partition may never connect.

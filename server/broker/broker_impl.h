@@ -129,6 +129,7 @@ class BrokerImpl final : public Broker {
   Upstream* upstream() const override { return upstream_.get(); }
   BackupService* backup() const override { return backup_.get(); }
   KeyIndexer* key_indexer() const override { return key_indexer_.get(); }
+  const DelayService* delays() const override { return delays_.get(); }
   SchemaRegistry* schema_registry() const override { return registry_.get(); }
   SchemasLeader* schemas_leader() const override { return schemas_leader_.get(); }
   Status CheckSecurity(const std::vector<ListenerConfig>& listeners,

@@ -109,13 +109,24 @@ std::map<std::string, DelayStats> DelayService::Stats() const {
   std::map<std::string, DelayStats> by_topic;
   for (const auto& [log, state] : led()) {
     DelayStats& stats = by_topic[log->topic_partition().topic];
-    const Result<std::int64_t> count = services_.index.CountTimers(*log);
-    stats.pending = count && stats.pending ? std::optional(*stats.pending + *count) : std::nullopt;
+    const Result<engine::TimerCounts> counts = services_.index.CountTimers(*log);
+    stats.pending =
+        counts && stats.pending ? std::optional(*stats.pending + counts->pending) : std::nullopt;
+    for (const DelayProblem& problem : state->Problems(counts ? counts->postponed : 0))
+      ++stats.stalled_partitions[problem.reason];
     stats.overdue_ms = std::max(stats.overdue_ms, state->OverdueMs());
     stats.delivered += state->delivered();
     stats.refused += state->refused();
   }
   return by_topic;
+}
+
+std::vector<DelayProblem> DelayService::ProblemsOf(const Partition& partition) const {
+  const Result<engine::TimerCounts> counts = services_.index.CountTimers(*partition.log);
+  const MutexLock lock(mutex_);
+  const auto found = led_.find(partition.log);
+  if (found == led_.end()) return {};
+  return found->second->Problems(counts ? counts->postponed : 0);
 }
 
 }  // namespace gneiss::server

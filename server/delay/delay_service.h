@@ -21,11 +21,12 @@ struct DelayStats {
   TimestampMs overdue_ms = 0;
   std::uint64_t delivered = 0;
   std::uint64_t refused = 0;
+  std::map<DelayProblem::Reason, int> stalled_partitions{};
 };
 
 // DelayService runs the rounds of the delay topics' partitions that this broker leads, eight at a
 // time. Its threads start with the first such topic.
-// Threads: Stats any; the rest its owner's.
+// Threads: Stats and ProblemsOf any; the rest its owner's.
 class DelayService {
  public:
   // All of it outlives Stop.
@@ -47,6 +48,7 @@ class DelayService {
   void Stop();
 
   std::map<std::string, DelayStats> Stats() const EXCLUDES(mutex_);
+  std::vector<DelayProblem> ProblemsOf(const Partition& partition) const EXCLUDES(mutex_);
 
  private:
   using Led = std::map<std::shared_ptr<engine::PartitionLog>, std::shared_ptr<DelayPartition>>;

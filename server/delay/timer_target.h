@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <span>
 #include <string>
 #include <vector>
@@ -17,7 +18,11 @@ namespace gneiss::server {
 struct Delivery {
   std::vector<engine::Timer> delivered{};
   std::vector<engine::Timer> refused{};  // by the target's rules
-  Status status{};                       // the last failure of the others
+  std::string refusal{};                 // the last reason for that
+  // The target's partitions that have not taken the others, and why.
+  std::map<PartitionId, std::string> unavailable{};
+  TimestampMs oldest_waiting = INT64_MAX;  // of those
+  Status status{};                         // nothing was delivered; kNotFound: there is no target
 };
 
 // TimerTarget produces timers to the target of their delay topic. It sends a Produce with acks=all
@@ -34,8 +39,13 @@ class TimerTarget {
   explicit TimerTarget(Parts parts) : parts_(std::move(parts)) {}
 
   Delivery Deliver(const Partition& source, std::vector<engine::Timer> timers) const;
+  // Selects the timers for these partitions of the target. `partitions` must outlive it.
+  engine::TimerFilter FilterFor(const Partition& source,
+                                const std::map<PartitionId, std::string>& partitions) const;
 
  private:
+  std::shared_ptr<const TopicImage> TargetOf(const Partition& source) const;
+
   const Parts parts_;
 };
 

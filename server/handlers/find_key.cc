@@ -23,6 +23,7 @@ constexpr std::int64_t kFindKeyScanBytesMax = 16 << 20;
 constexpr std::int32_t kFindKeyHistoryMax = 10'000;
 
 ErrorCode FindKeyError(Errc code) {
+  if (code == Errc::kWouldBlock) return ErrorCode::kUnstableOffsetCommit;
   return code == Errc::kResourceExhausted ? ErrorCode::kOffsetNotAvailable : ToKafka(code);
 }
 

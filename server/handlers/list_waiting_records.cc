@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "server/delay/delay_service.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
 #include "server/net/dispatch/claim.h"
@@ -30,8 +31,8 @@ ListWaitingRecordsResponse ListPendingTimers(const KeyIndexer& indexer, const Pa
   const auto timers = index.ListTimers(log, limit);
   const auto count = index.CountTimers(log);
   if (!count || !timers)
-    return {.error_code = ToWire(ErrorCode::kOffsetNotAvailable), .entries = {}};
-  ListWaitingRecordsResponse response{.total = *count, .entries = {}};
+    return {.error_code = ToWire(ErrorCode::kOffsetNotAvailable), .entries = {}, .problems = {}};
+  ListWaitingRecordsResponse response{.total = count->pending, .entries = {}, .problems = {}};
   for (const engine::TimestampOffset& timer : *timers)
     response.entries.push_back(
         {.offset = timer.offset.value(), .deliver_at = timer.timestamp, .member_id = {}});
@@ -43,7 +44,7 @@ ListWaitingRecordsResponse ListBlockingRecords(const SharePartitionLeaderPtr& le
                                                std::size_t limit) {
   if (leader == nullptr) return {};
   std::vector<BlockingRecord> blocking = leader->BlockingRecords();
-  ListWaitingRecordsResponse response{.total = std::ssize(blocking), .entries = {}};
+  ListWaitingRecordsResponse response{.total = std::ssize(blocking), .entries = {}, .problems = {}};
   std::ranges::sort(blocking, {},
                     [](const BlockingRecord& one) { return std::pair(-one.waiting, one.offset); });
   blocking.resize(std::min(blocking.size(), limit));
@@ -67,18 +68,28 @@ boost::asio::awaitable<ListWaitingRecordsResponse> ListWaitingRecordsHandler::Ha
   const PartitionId id(request.partition);
   const PartitionLookup found = finder.Find(request.topic_id, id);
   if (found.partition == nullptr)
-    co_return Response{.error_code = ToWire(found.error), .entries = {}};
+    co_return Response{.error_code = ToWire(found.error), .entries = {}, .problems = {}};
   const auto limit = static_cast<std::size_t>(std::clamp(request.limit, 1, kWaitingRecordsMax));
   if (request.group_id.empty()) {
     const auto list = [&] {
-      return ListPendingTimers(*broker.key_indexer(), *found.partition, limit);
+      Response response = ListPendingTimers(*broker.key_indexer(), *found.partition, limit);
+      const bool shows_details =
+          access.AllowsTopic(AclOperation::kDescribeConfigs, found.partition->tp.topic);
+      const auto failure = broker.key_indexer()->FailureOf(*found.partition->log);
+      for (auto& [reason, detail] : broker.delays()->ProblemsOf(*found.partition)) {
+        if (failure && reason == DelayProblem::Reason::kKeyIndex)
+          detail = "the key index cannot be updated: " + *failure;
+        response.problems.push_back({std::string(ToString(reason)), shows_details ? detail : ""});
+      }
+      return response;
     };
     co_return co_await broker.queues()
         .log_dir(found.partition->log->log_dir_index())
         .reads.Run(list, ClaimOf(ctx));
   }
   if (!access.MayGroup(AclOperation::kDescribe, request.group_id))
-    co_return Response{.error_code = ToWire(ErrorCode::kGroupAuthorizationFailed), .entries = {}};
+    co_return Response{
+        .error_code = ToWire(ErrorCode::kGroupAuthorizationFailed), .entries = {}, .problems = {}};
   co_return ListBlockingRecords(
       broker.share_partitions().Find(request.group_id, {request.topic_id, id}), limit);
 }

@@ -14,7 +14,7 @@ namespace gneiss::server {
 //   console. Needs READ on the topic, and DESCRIBE on the group.
 struct ListWaitingRecordsHandler {
   static constexpr ApiKey kKey = ApiKey::kListWaitingRecords;
-  static constexpr VersionRange kVersions{0, 0};
+  static constexpr VersionRange kVersions{0, 1};
   static constexpr bool kForPeers = true;
   using Request = protocol::ListWaitingRecordsRequest;
   using Response = protocol::ListWaitingRecordsResponse;

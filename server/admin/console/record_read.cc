@@ -88,7 +88,8 @@ class RecordPageReader {
     if (!query_.uses_key_index || !query_.is_history) return {};
     has_used_key_index_ = true;
     for (ScanPartition& one : partitions_) {
-      if (one.Remaining(query_.options) > 0) GNEISS_RETURN_IF_ERROR(ListHistory(one));
+      // Also at the last stable offset, since the key may have a record behind it.
+      if (!one.error) GNEISS_RETURN_IF_ERROR(ListHistory(one));
     }
     return {};
   }
@@ -111,6 +112,9 @@ class RecordPageReader {
       const auto response =
           request_.kafka.To(LeaderOf(one.index)).Call<protocol::FindKeyResponse>(find);
       if (!response) return Fail(Errc::kWouldBlock, response.error().detail);
+      if (response->error_code == ToWire(protocol::ErrorCode::kUnstableOffsetCommit))
+        return Fail(Errc::kWouldBlock,
+                    "the key has a record in or behind an open transaction; try again");
       const Status found =
           CheckErrorCode(response->error_code,
                          "the key index of " + NameOf(one.index) + " is not ready; try again");

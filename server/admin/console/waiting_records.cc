@@ -29,6 +29,7 @@ class WaitingRecords {
       : request_(request), topic_(topic), group_(group) {}
 
   std::int64_t total() const { return total_; }
+  const boost::json::array& problems() const { return problems_; }
 
   Result<boost::json::array> Read() {
     const HttpParameters& query = request_.http.target.query;
@@ -71,7 +72,13 @@ class WaitingRecords {
     GNEISS_ASSIGN_OR_RETURN(
         const auto response,
         request_.kafka.To(leader).Call<protocol::ListWaitingRecordsResponse>(list));
-    GNEISS_RETURN_IF_ERROR(CheckErrorCode(response.error_code, name));
+    std::string why = name;
+    for (const auto& [reason, detail] : response.problems) {
+      problems_.push_back(
+          boost::json::object{{"partition", partition}, {"reason", reason}, {"detail", detail}});
+      why += ": " + (detail.empty() ? reason : detail);
+    }
+    GNEISS_RETURN_IF_ERROR(CheckErrorCode(response.error_code, why));
     total_ += response.total;
     for (const auto& entry : response.entries) items_.push_back({partition, entry});
     std::ranges::sort(items_, {}, [](const Item& item) {
@@ -118,6 +125,7 @@ class WaitingRecords {
   const std::string group_;
   std::vector<Item> items_;
   std::int64_t total_ = 0;
+  boost::json::array problems_;
 };
 
 }  // namespace
@@ -133,6 +141,7 @@ Result<boost::json::object> ReadTopicTimers(const ConsoleRequest& request,
   const bool shows_configs = request.access.AllowsTopic(AclOperation::kDescribeConfigs, topic.name);
   return boost::json::object{{"target", OrNull(shows_configs ? target : std::nullopt)},
                              {"pending", waiting.total()},
+                             {"problems", waiting.problems()},
                              {"timers", std::move(timers)}};
 }
 

@@ -128,6 +128,8 @@ void BrokerMetrics::AddDelays(MetricFamilies& out) const {
   auto delivered = out.Counter("gneiss_delay_delivered_records_total", "Timers delivered.");
   auto refused = out.Counter("gneiss_delay_refused_records_total",
                              "Deliveries of a timer that its target has refused.");
+  auto stalled = out.Gauge("gneiss_delay_stalled_partitions",
+                           "Partitions with timers that cannot be delivered, by reason.");
   std::size_t shown = 0;
   for (const auto& [topic, stats] : parts_.delays.Stats()) {
     if (++shown > limits::kMetricTopicsMax) break;
@@ -136,6 +138,9 @@ void BrokerMetrics::AddDelays(MetricFamilies& out) const {
     overdue.Add(labels, static_cast<double>(stats.overdue_ms) / 1000);
     delivered.Add(labels, stats.delivered);
     refused.Add(labels, stats.refused);
+    for (const auto& [reason, count] : stats.stalled_partitions)
+      stalled.Add({{"topic", topic}, {"reason", std::string(ToString(reason))}},
+                  static_cast<double>(count));
   }
 }
 

@@ -60,6 +60,7 @@ struct TrafficMetric {
   const char* name;
   const char* help;
   SharedCounter TopicTraffic::* value;
+  bool needs_conditions = false;
 };
 constexpr TrafficMetric kTrafficMetrics[] = {
     {"gneiss_topic_produced_bytes_total", "Bytes of the batches that producers appended.",
@@ -72,6 +73,12 @@ constexpr TrafficMetric kTrafficMetrics[] = {
      &TopicTraffic::fetched_bytes},
     {"gneiss_topic_fetched_batches_total", "Batches in fetch responses.",
      &TopicTraffic::fetched_batches},
+    {"gneiss_topic_misuse_refused_batches_total",
+     "Batches that a conditional or delay topic has refused with POLICY_VIOLATION.",
+     &TopicTraffic::misuse_refused_batches, true},
+    {"gneiss_topic_ineffective_header_batches_total",
+     "Batches with a gneiss.* header that has no effect, which gneiss.strict.headers would refuse.",
+     &TopicTraffic::ineffective_header_batches, true},
 };
 
 }  // namespace
@@ -107,6 +114,7 @@ void AddTopicMetrics(const ServedTopics& topics, MetricFamilies& out) {
   for (const TrafficMetric& metric : kTrafficMetrics) {
     auto family = out.Counter(metric.name, metric.help);
     for (const ServedTopic& topic : topics.shown) {
+      if (metric.needs_conditions && !topic.traffic->has_conditions) continue;
       family.Add({{"topic", topic.name}}, ((*topic.traffic).*metric.value).value());
     }
   }

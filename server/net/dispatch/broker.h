@@ -14,6 +14,7 @@ namespace gneiss::server {
 
 class BackupService;
 class ClientTelemetry;
+class DelayService;
 class DeletedNames;
 class FetchMemoryBudget;
 class FetchSessionCache;
@@ -56,6 +57,7 @@ class Broker : public ApiServer {
   virtual Upstream* upstream() const { return nullptr; }     // null: none is configured
   virtual BackupService* backup() const { return nullptr; }  // null: no tiered storage
   virtual KeyIndexer* key_indexer() const { return nullptr; }
+  virtual const DelayService* delays() const { return nullptr; }
   virtual SchemaRegistry* schema_registry() const { return nullptr; }  // null: off
   virtual SchemasLeader* schemas_leader() const { return nullptr; }
 

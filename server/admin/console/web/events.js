@@ -6,7 +6,7 @@ import { h } from "./dom.js";
 import { count, plural, timestamp, UNKNOWN } from "./format.js";
 import { unreachableNotice } from "./groups.js";
 import { inlineValue, withDecodedFields } from "./value.js";
-import { card, link, live, table, topicLink } from "./widgets.js";
+import { card, link, live, notice, table, topicLink } from "./widgets.js";
 
 const configOf = (topic, name) => topic.configs?.find((config) => config.name === name)?.value;
 
@@ -31,13 +31,35 @@ function recordColumns(topic) {
 
 const shownOf = (shown, total) => shown.length < total && `, the first ${shown.length} shown`;
 
+const TIMER_PROBLEMS = {
+  target_missing: "The target does not exist",
+  target_unavailable: "The target is unavailable",
+  target_refuses: "The target refuses timers",
+  open_transaction: "Timers wait for an open transaction",
+  key_index: "Timers wait for the key index",
+  log_write: "This topic cannot be written",
+};
+
+function problemNotices(problems) {
+  const reasons = [...new Set(problems.map(({ reason }) => reason))];
+  return reasons.map((reason) => {
+    const same = problems.filter((problem) => problem.reason === reason);
+    const lines = same
+      .slice(0, 5)
+      .map(({ partition, detail }) => `Partition ${partition}${detail && `: ${detail}`}.`);
+    const title = `${TIMER_PROBLEMS[reason] ?? reason} (${plural(same.length, "partition")})`;
+    return notice("warning", title, ...lines);
+  });
+}
+
 export function topicTimers(page) {
   const columns = [
     ["Due", (timer) => h("code", timestamp(timer.deliver_at))],
     ...recordColumns(page.name),
   ];
   const load = (signal) => get(["topics", page.name, "timers"], {}, signal);
-  const render = ({ target, pending, timers }) =>
+  const render = ({ target, pending, problems, timers }) => [
+    problemNotices(problems),
     card(
       [
         plural(pending, "pending timer"),
@@ -45,7 +67,8 @@ export function topicTimers(page) {
         shownOf(timers, pending),
       ],
       table(columns, timers.map(withDecodedFields), "No timer is pending."),
-    );
+    ),
+  ];
   return live(page.signal, load, render).element;
 }
 
