@@ -91,6 +91,28 @@ class ConditionsTest(EventsCase):
                 self.assertTrue(history(self.brokers.read, topic, "a", "direction=backward"))
         self.assertEqual(writes[-1].result(), len(writes))
 
+    def test_a_misspelt_header_is_refused_and_counted(self) -> None:
+        topic = self.create(CONDITIONAL)
+        for name in ("gneiss.expected_offset", "Gneiss-Expected-Offset", f"{EXPECTED} "):
+            new = NewRecord(b"a", b"", [(name, b"-1")])
+            self.assertIn(EXPECTED, str(self.assert_refused(POLICY_VIOLATION, topic, new)))
+        leader, name = self.brokers.first, "gneiss_topic_misuse_refused_batches_total"
+        self.assertEqual(self.brokers.metric(leader, name, f'"{topic}"'), [3])
+
+    def test_a_header_without_effect_is_counted_or_with_strict_headers_refused(self) -> None:
+        unknown = NewRecord(b"a", b"", [("gneiss.expect.offset", b"-1")])
+        for configs, new in (
+            (CONDITIONAL, unknown),
+            (CONDITIONAL, record("a", at=FAR)),
+            (delay_to("jobs"), record("a", None, at=FAR)),
+        ):
+            topic, name = self.create(configs), "gneiss_topic_ineffective_header_batches_total"
+            self.brokers.send(topic, new)
+            self.assertEqual(self.brokers.metric(self.brokers.first, name, f'"{topic}"'), [1])
+            strict = self.create(configs | {"gneiss.strict.headers": "true"})
+            self.assert_refused(POLICY_VIOLATION, strict, new)
+            self.brokers.send(strict, record("a", None, expected=-1))
+
     def test_misuse_is_a_policy_violation(self) -> None:
         texts = (b"", b"x", b"-2", b"1.0", b" 1", b"0x1", 20 * b"9", bytes(8), None)
         wrong = [NewRecord(b"a", None, [(EXPECTED, text)]) for text in texts]

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "protocol/records/event_headers.h"
 
+#include <algorithm>
 #include <charconv>
 #include <cstdint>
+#include <ranges>
 #include <string>
 
 namespace gneiss::records {
@@ -31,6 +33,12 @@ std::optional<std::int64_t> ParseDigits(std::string_view text) {
   return number;
 }
 
+bool IsLetterOrDigit(char c) {
+  return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+}
+
+char Lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
+
 }  // namespace
 
 Result<std::optional<Offset>> ExpectedOffsetOf(const HeaderRange& headers) {
@@ -51,6 +59,23 @@ Result<std::optional<TimestampMs>> DeliverAtOf(const HeaderRange& headers) {
 
 Result<std::optional<std::string_view>> DeliverKeyOf(const HeaderRange& headers) {
   return OnlyHeader(headers, kDeliverKeyHeader);
+}
+
+std::optional<std::string_view> MisspeltHeader(std::string_view name) {
+  if (name == kExpectedOffsetHeader || name == kDeliverAtHeader) return std::nullopt;  // the usual
+  for (const std::string_view own :
+       {kExpectedOffsetHeader, kDeliverAtHeader, kDeliverKeyHeader, kDelaySourceHeader}) {
+    if (name != own && std::ranges::equal(name | std::views::filter(IsLetterOrDigit),
+                                          own | std::views::filter(IsLetterOrDigit), {}, Lower))
+      return own;
+  }
+  return std::nullopt;
+}
+
+bool LooksLikeOwnHeader(std::string_view name) {
+  const std::string_view word = kOwnHeaderPrefix.substr(0, kOwnHeaderPrefix.size() - 1);
+  return name.size() > word.size() && !IsLetterOrDigit(name[word.size()]) &&
+         std::ranges::equal(name.substr(0, word.size()), word, {}, Lower);
 }
 
 }  // namespace gneiss::records

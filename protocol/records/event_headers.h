@@ -21,4 +21,9 @@ Result<std::optional<Offset>> ExpectedOffsetOf(const HeaderRange& headers);
 Result<std::optional<TimestampMs>> DeliverAtOf(const HeaderRange& headers);
 Result<std::optional<std::string_view>> DeliverKeyOf(const HeaderRange& headers);
 
+// The header above that `name` is meant to be: it differs, but only in case, blanks or separators.
+std::optional<std::string_view> MisspeltHeader(std::string_view name);
+// Whether it begins with "gneiss" and a separator, in any case.
+bool LooksLikeOwnHeader(std::string_view name);
+
 }  // namespace gneiss::records

@@ -36,5 +36,18 @@ TEST(EventHeadersTest, ATimeHasThirteenDigits) {
     EXPECT_FALSE(ParseHeaders(DeliverAtOf, {{kDeliverAtHeader, text}})) << text;
 }
 
+TEST(EventHeadersTest, ANameThatDiffersInCaseBlanksOrSeparatorsIsMisspelt) {
+  for (const char* name :
+       {"gneiss.expected_offset", "Gneiss-Expected-Offset", "gneiss.expectedOffset",
+        " gneiss.expected.offset", "gneissexpectedoffset", "gneiss.expected.offset\xc2\xa0"})
+    EXPECT_EQ(MisspeltHeader(name), kExpectedOffsetHeader) << name;
+  EXPECT_EQ(MisspeltHeader("GNEISS_DELIVER_KEY"), kDeliverKeyHeader);
+  for (const char* name : {"", "gneiss.deliver.key", "gneiss.expected", "gneiss.expected.offset2"})
+    EXPECT_EQ(MisspeltHeader(name), std::nullopt) << name;
+  EXPECT_TRUE(LooksLikeOwnHeader("Gneiss_expected"));
+  for (const char* name : {"", "gneiss", "gneissic.rock"})
+    EXPECT_FALSE(LooksLikeOwnHeader(name)) << name;
+}
+
 }  // namespace
 }  // namespace gneiss::records

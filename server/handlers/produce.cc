@@ -448,10 +448,11 @@ class PendingProduce final : public PendingResponse {
     batches_ = PlanBatches(ctx_, request, response_);
     if (std::ranges::any_of(batches_, IsPassedThrough)) return false;
     if (std::ranges::any_of(batches_, NeedsSchemaIds)) return false;
-    if (std::ranges::any_of(batches_, HasConditions)) return false;
     if (acks_ == kAllReplicas) DropUnsafe(batches_);
     if (!ValidateOnLoop(batches_, ctx_.version(), ctx_.broker().clock().WallMs())) return false;
     if (std::ranges::any_of(batches_, ReadsColdProducers)) return false;
+    if (std::ranges::any_of(batches_, HasConditions) && !PrepareConditionsOnLoop(ctx_, batches_))
+      return false;
     engine::CommitBurst burst;
     appends_ = BeginAppends(ctx_, request, batches_, wait_);
     if (ctx_.frame_bytes() <= kSharedCommitBytesMax) relay_.WakeAfterTurn(burst);

@@ -26,6 +26,7 @@ struct ProduceBatch {
   engine::AppendTerms terms{};
   std::size_t bytes = 0;                         // of the records, which the log has by then
   std::unique_ptr<engine::PreparedKeys> keys{};  // until it is appended
+  bool has_ineffective_header = false;
 };
 
 inline void Refuse(ErrorCode error, ProduceAnswer& answer) {

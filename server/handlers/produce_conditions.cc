@@ -11,7 +11,10 @@
 #include "protocol/base/backoff.h"
 #include "protocol/records/event_headers.h"
 #include "protocol/records/murmur2.h"
+#include "server/base/burst_log.h"
 #include "server/base/limits.h"
+#include "server/base/text.h"
+#include "server/config/event_topics.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
 #include "server/net/dispatch/charge.h"
@@ -25,6 +28,8 @@ namespace {
 constexpr std::int64_t kConditionalRecordsPerRequestMax =
     std::int64_t{4} * limits::kEventBatchRecordsMax;
 constexpr std::size_t kReportedConflictsMax = 1000;
+// Each may cost a read from the page cache, of about 5 microseconds.
+constexpr std::int64_t kConditionalRecordsOnLoopMax = 64;
 // Also for a producer with acks=0 that has closed its connection already.
 constexpr std::chrono::milliseconds kKeyIndexWaitMin{1000};
 
@@ -32,7 +37,7 @@ constexpr std::chrono::milliseconds kKeyIndexWaitMin{1000};
 void CloseForKeyIndex(RequestContext& ctx, const ProduceBatch& batch) {
   ctx.CloseConnection(
       "a write waited for the key index, which is being rebuilt or is held back by an open "
-      "transaction or by replicas, partition=" +
+      "transaction or by replicas, or for the delivery of its key's timer, partition=" +
       batch.partition->tp.ToString());
 }
 
@@ -53,6 +58,11 @@ struct KeyedRecordRules {
           "the key belongs in partition " + std::to_string(home) +
               ": use Java's partitioner, which in librdkafka is partitioner=murmur2_random");
     }
+    for (const records::HeaderView& header : record.headers) {
+      const auto meant = ignores_conditions ? std::nullopt : records::MisspeltHeader(header.key);
+      if (meant)
+        return Fail(Errc::kInvalidArgument, "a header must be spelt " + std::string(*meant));
+    }
     GNEISS_ASSIGN_OR_RETURN(auto expected, records::ExpectedOffsetOf(record.headers));
     if (ignores_conditions) expected.reset();
     if (expected && !is_idempotent)
@@ -65,10 +75,51 @@ struct KeyedRecordRules {
     }
     return engine::KeyedRecord{*record.key, !record.value.has_value(), expected};
   }
+
+  // Why a header of the record has no effect, which its writer probably does not intend.
+  std::optional<std::string> IneffectiveHeader(const records::RecordView& record) const {
+    if (ignores_conditions) return std::nullopt;
+    for (const auto& [name, value] : record.headers) {
+      if (name == records::kExpectedOffsetHeader || name == records::kDelaySourceHeader) continue;
+      if (name != records::kDeliverAtHeader && name != records::kDeliverKeyHeader) {
+        if (records::LooksLikeOwnHeader(name))
+          return "the header " + Quotable(name) + " is unknown";
+      } else if (!partition.config->events.delay_target) {
+        return "the header " + std::string(name) + " needs a topic with gneiss.delay.target";
+      } else if (!record.value && name == records::kDeliverAtHeader) {
+        return "a record without a value cancels its timer, and gneiss.deliver.at does not delay "
+               "that";
+      }
+    }
+    return std::nullopt;
+  }
 };
 
-// Misuse is answered, and is no error here. kWouldBlock: try again.
-Status PrepareKeysOf(const RequestContext& ctx, const MetadataImage& image, ProduceBatch& batch) {
+// Not all clients show the message.
+void RefuseMisuse(const RequestContext& ctx, ProduceBatch& batch, std::int32_t index,
+                  const std::string& why) {
+  Refuse(ErrorCode::kPolicyViolation, *batch.answer);
+  batch.answer->error_message = why;
+  batch.answer->record_errors.push_back({index, why});
+  batch.partition->traffic->misuse_refused_batches.Add(1);
+  LOG_BURST(WARNING, "refusing a batch with POLICY_VIOLATION")
+      << " partition=" << batch.partition->tp << " client_id=" << Quotable(ctx.client_id()) << ": "
+      << why;
+}
+
+void ReportIneffectiveHeader(const RequestContext& ctx, ProduceBatch& batch,
+                             const std::string& why) {
+  if (std::exchange(batch.has_ineffective_header, true)) return;  // before it had to wait
+  batch.partition->traffic->ineffective_header_batches.Add(1);
+  LOG_EVERY_T(WARNING, 10) << "a header has no effect, and " << kStrictHeadersConfig
+                           << "=true would refuse it partition=" << batch.partition->tp
+                           << " client_id=" << Quotable(ctx.client_id()) << ": " << why;
+}
+
+// Misuse is answered, and is no error here. kWouldBlock: try again. With ReadTier::kMemory it
+// answers and reports nothing, and fails instead.
+Status PrepareKeysOf(const RequestContext& ctx, const MetadataImage& image, ProduceBatch& batch,
+                     engine::ReadTier tier) {
   const Partition& partition = *batch.partition;
   const auto topic = image.FindTopic(partition.topic_id);
   if (topic == nullptr || topic->partitions.empty()) return Fail(Errc::kNotLeader, "no such topic");
@@ -83,16 +134,17 @@ Status PrepareKeysOf(const RequestContext& ctx, const MetadataImage& image, Prod
     GNEISS_ASSIGN_OR_RETURN(const auto record, iterator.Next());
     if (!record) break;
     const Result<engine::KeyedRecord> checked = rules.Check(*record);
-    if (!checked) {
-      Refuse(ErrorCode::kPolicyViolation, *batch.answer);
-      batch.answer->error_message = checked.error().detail;
-      batch.answer->record_errors.push_back({record->index, checked.error().detail});
+    const auto doubt = checked ? rules.IneffectiveHeader(*record) : checked.error().detail;
+    if (doubt && tier == engine::ReadTier::kMemory) return Fail(Errc::kWouldBlock, *doubt);
+    if (doubt && (!checked || partition.config->events.has_strict_headers)) {
+      RefuseMisuse(ctx, batch, record->index, *doubt);
       return {};
     }
+    if (doubt) ReportIneffectiveHeader(ctx, batch, *doubt);
     keyed.push_back(*checked);
   }
   GNEISS_ASSIGN_OR_RETURN(batch.keys,
-                          ctx.broker().key_indexer()->index().Prepare(*partition.log, keyed));
+                          ctx.broker().key_indexer()->index().Prepare(*partition.log, keyed, tier));
   batch.terms.keys = batch.keys.get();
   return {};
 }
@@ -110,7 +162,7 @@ const ProduceBatch* PrepareAllKeys(const RequestContext& ctx, std::vector<Produc
     count += (*batch.validated)->header.record_count;
     const Status prepared = count > kConditionalRecordsPerRequestMax
                                 ? Fail(Errc::kMessageTooLarge, "too many records")
-                                : PrepareKeysOf(ctx, *image, batch);
+                                : PrepareKeysOf(ctx, *image, batch, engine::ReadTier::kAll);
     if (prepared) continue;
     if (prepared.error().code == Errc::kWouldBlock) {
       for (ProduceBatch& other : batches) other.keys.reset();
@@ -130,13 +182,33 @@ const ProduceBatch* FirstWithoutRoom(Broker& broker, const std::vector<ProduceBa
     const PartitionPtr current =
         broker.partitions().Find(partition.tp.topic, partition.tp.partition);
     const bool leads = current != nullptr && current->log == partition.log;
-    if (leads && !broker.key_indexer()->IsDiskFull(*partition.log)) return &batch;
-    Refuse(ToKafka(leads ? Errc::kDiskFull : Errc::kNotLeader), *batch.answer);
+    const KeyIndexer& indexer = *broker.key_indexer();
+    if (leads && !indexer.IsDiskFull(*partition.log) && !indexer.FailureOf(*partition.log))
+      return &batch;
+    Refuse(leads ? ErrorCode::kKafkaStorageError : ErrorCode::kNotLeaderOrFollower, *batch.answer);
   }
   return nullptr;
 }
 
 }  // namespace
+
+bool PrepareConditionsOnLoop(const RequestContext& ctx, std::vector<ProduceBatch>& batches) {
+  const engine::KeyIndex& index = ctx.broker().key_indexer()->index();
+  const MetadataImagePtr image = ctx.broker().metadata().image();
+  std::int64_t count = 0;
+  const auto prepare = [&](ProduceBatch& batch) {
+    if (!HasConditions(batch)) return true;
+    if (!*batch.validated) return false;
+    const records::ValidatedBatch& valid = **batch.validated;
+    count += valid.header.record_count;
+    return count <= kConditionalRecordsOnLoopMax &&
+           index.HasRoom(*batch.partition->log, valid.header.producer_id) &&
+           PrepareKeysOf(ctx, *image, batch, engine::ReadTier::kMemory);
+  };
+  if (std::ranges::all_of(batches, prepare)) return true;
+  for (ProduceBatch& batch : batches) batch.keys.reset();
+  return false;
+}
 
 asio::awaitable<bool> PrepareConditions(RequestContext& ctx, std::int32_t timeout_ms,
                                         std::vector<ProduceBatch>& batches) {

@@ -20,6 +20,10 @@ inline bool HasConditions(const ProduceBatch& batch) {
 boost::asio::awaitable<bool> PrepareConditions(RequestContext& ctx, std::int32_t timeout_ms,
                                                std::vector<ProduceBatch>& batches);
 
+// As PrepareConditions for a few records, if memory and the page cache decide. False: it has done
+// nothing. REQUIRES: all were validated on the loop.
+bool PrepareConditionsOnLoop(const RequestContext& ctx, std::vector<ProduceBatch>& batches);
+
 // Right after the appends: puts conflicts into the response, and releases the keys. False: the
 // connection closes, and its next request must not begin.
 bool FinishConditions(RequestContext& ctx, std::vector<ProduceBatch>& batches);
