@@ -4,6 +4,7 @@
 import contextlib
 import functools
 import os
+import re
 import shutil
 import subprocess
 from collections.abc import Iterator
@@ -24,9 +25,12 @@ from harness.disks import State
 from harness.event_topics import CONDITIONAL, FAR, INVALID_RECORD, PAST, delay_to, record
 from harness.nodes import Node
 from harness.raw_producer import RawProducer, list_offset, produce
+from harness.records import batch_of
+from harness.seeds import random_bytes
 
 KAFKA_STORAGE_ERROR = 56
 DEBUGGING_REPLICA = -2  # gets the log end offset
+UNINDEXED_OFFSETS_MAX = 32_768
 CHANCE_MS = 300  # for the broker to do what it must not; a longer time would only find more
 
 
@@ -77,6 +81,21 @@ class StandaloneTest(EventsCase):
                 KAFKA_STORAGE_ERROR, topic, batch, allowed=[KAFKA_STORAGE_ERROR]
             )
         self.assertEqual(brokers.send(topic, new), 1)
+
+    def test_a_write_gets_an_error_if_damage_stops_the_rebuild(self) -> None:
+        brokers, topic = self.start({"gneiss.log.scan.bytes.per.second": "0"}), "damaged"
+        self.create(CONDITIONAL, name=topic)
+        payloads = [random_bytes(900_000) for _ in range(8)]  # so many go into segments
+        for payload in payloads:
+            brokers.send(topic, record("y", payload))
+        brokers.tool("flush", f"--data_dir={brokers.data}")
+        with brokers.down(brokers.first, kills=False):
+            shutil.rmtree(brokers.data / "key-index")
+            part = payloads[-2][:100]
+            (table,) = (one for one in brokers.data.rglob("*.sst") if part in one.read_bytes())
+            table.write_bytes(table.read_bytes().replace(part, bytes(len(part))))
+        batch = brokers.producer.batch(topic, record("y", expected=-1))
+        self.assert_batch_refused(KAFKA_STORAGE_ERROR, topic, batch, allowed=[KAFKA_STORAGE_ERROR])
 
     def test_rule_3_a_lost_record_does_not_block_its_key(self) -> None:
         brokers, topic = self.brokers, self.create(CONDITIONAL)
@@ -196,6 +215,22 @@ class ClusterTest(EventsCase):
             offset = brokers.send(topic, record("a", expected=offset))
         transaction.end(commits=False)
         brokers.send(topic, record("open", expected=-1))
+
+    def test_rule_13_a_new_replica_joins_the_isr_only_with_its_index(self) -> None:
+        brokers, old, new = self.brokers, self.steady, self.second
+        topic = self.create(CONDITIONAL, [old])
+        batch = batch_of([record(str(key), b"") for key in range(20_000)], compressed=True)
+        for _ in range(40):
+            produce(brokers.call, topic, batch)
+        wanted = [{"Name": topic, "Partitions": [{"Replicas": [old.id, new.id]}]}]
+        brokers.call("AlterPartitionReassignments", 0, Topics=wanted)
+        await_equal(lambda: len(brokers.describe(topic, old)["Partitions"][0]["IsrNodes"]), 2)
+        with brokers.down(new):
+            ldb = f"{os.environ['COMPAT_BUILD_DIR']}/bin/gneiss-ldb"
+            scan = [ldb, f"--db={new.place.folder}/data/key-index", "scan", "--hex", "--to=0x64"]
+            checkpoints = subprocess.check_output(scan, text=True)
+        ends = [int(end, 16) for end in re.findall(r": 0x..(.{16})", checkpoints)]
+        self.assertGreaterEqual(max(ends, default=0), 800_000 - UNINDEXED_OFFSETS_MAX)
 
     def test_rule_3_meets_an_unclean_election(self) -> None:
         brokers, (ahead, behind) = self.brokers, (self.second, self.third)

@@ -39,6 +39,9 @@ class FollowProgress {
   void SetThrottle(Throttle throttle) { throttle_ = throttle; }
   Throttle throttle() const { return throttle_; }
 
+  void SetInIsr(bool is_in_isr) { is_in_isr_ = is_in_isr; }
+  bool is_in_isr() const { return is_in_isr_; }
+
   // Committed records that are not here yet, as Kafka counts the lag of its fetchers.
   std::int64_t records(Offset log_end) const {
     const std::int64_t lag =
@@ -57,6 +60,7 @@ class FollowProgress {
   std::atomic<std::int64_t> leader_high_watermark_ = kNoOffset.value();
   std::atomic<TimePoint::rep> behind_since_ = kNotBehind;
   std::atomic<Throttle> throttle_ = Throttle::kNone;
+  std::atomic<bool> is_in_isr_ = true;
 };
 
 }  // namespace gneiss::server

@@ -26,12 +26,14 @@ void FollowedPartitions::BecomeFollower(const PartitionPtr& partition,
                       known.partition->leader_epoch == partition->leader_epoch;
     if (same) {  // its settings have changed, or who is in sync
       known.progress->SetThrottle(ThrottleOf(*partition, image));
+      known.progress->SetInIsr(image.IsInSync(options_.own_id));
       return;
     }
     if (known.link != nullptr && known.leader != leader) known.link->Forget(key);
   }
   auto progress = std::make_shared<FollowProgress>();
   progress->SetThrottle(ThrottleOf(*partition, image));
+  progress->SetInIsr(image.IsInSync(options_.own_id));
   ReplicaFetcher* const link = LinkFor(key, leader);
   followed_.insert_or_assign(key, Followed{leader, partition, progress, link});
   if (link != nullptr) link->BecomeFollower(partition, std::move(progress));

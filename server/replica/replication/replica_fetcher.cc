@@ -8,6 +8,7 @@
 #include <glog/logging.h>
 
 #include "engine/api/commit_burst.h"
+#include "engine/api/key_index.h"
 #include "engine/api/producer_list.h"
 #include "protocol/base/process_memory.h"
 #include "protocol/base/thread_name.h"
@@ -23,6 +24,7 @@ using protocol::ErrorCode;
 
 namespace {
 
+constexpr std::chrono::milliseconds kKeyIndexPause{50};
 // So long a round waits for the writes of the one before; then it goes on without those partitions.
 constexpr std::chrono::milliseconds kWritePatience{50};
 // A request that may have to name more partitions soon does not wait longer for news.
@@ -551,6 +553,10 @@ void ReplicaFetcher::GoOn(const PartitionKey& key, Slot& slot) {
 std::chrono::milliseconds ReplicaFetcher::PauseOf(const Slot& slot, TimePoint now) const {
   if (!suspended_.empty() && suspended_.contains(slot.partition->log->log_dir_index()))
     return kSlowWrite;
+  // The next fetch could bring it into the ISR, and then it could be elected without its index.
+  if (!slot.progress->is_in_isr() && engine::IsKeyIndexBehind(*slot.partition->log) &&
+      slot.progress->records(slot.partition->log->offsets().log_end) == 0)
+    return kKeyIndexPause;
   const bool may_wait = options_.throttle != nullptr &&
                         slot.progress->throttle() == FollowProgress::Throttle::kWaits &&
                         !slot.progress->is_complete(slot.partition->log->offsets().log_end);
