@@ -174,6 +174,13 @@ inline constexpr std::size_t kHttpThreads = 2;
 // The console has threads and connection slots of its own, so it delays no probe and no scrape.
 inline constexpr std::size_t kHttpInteractiveThreads = 4;
 inline constexpr int kHttpInteractiveRequestsMax = 32;  // running or queued; more get 503
+// A broker's port also serves applications. These requests have threads of their own, and leave
+// kHttpConnectionsMax connections to the others.
+inline constexpr int kHttpBrokerConnectionsMax = 1100;
+inline constexpr std::size_t kHttpApplicationThreads = 8;
+inline constexpr std::chrono::seconds kHistoryWaitMax{5};
+inline constexpr std::int32_t kHistoryRecordsMax = 10'000;   // of a page
+inline constexpr std::size_t kHistoryPageBytes = 512 << 10;  // its last record may exceed them
 
 // Partitions that have metrics of their own, the first by name: a scrape of 10 000 would be 3 MB.
 inline constexpr std::size_t kMetricPartitionsMax = 1000;

@@ -8,6 +8,7 @@
 #include <glog/logging.h>
 #include <boost/asio/steady_timer.hpp>
 
+#include "protocol/base/backoff.h"
 #include "server/base/limits.h"
 #include "server/net/http/http_json.h"
 #include "server/net/http/http_security.h"
@@ -41,6 +42,7 @@ void HttpDispatcher::Stop() {
   is_stopping_ = true;
   threads_.Join();
   interactive_threads_.Join();
+  application_threads_.Join();
 }
 
 asio::awaitable<void> HttpDispatcher::Serve(HttpStream& stream, HttpPeer peer) {
@@ -49,6 +51,9 @@ asio::awaitable<void> HttpDispatcher::Serve(HttpStream& stream, HttpPeer peer) {
     HttpExchange exchange(stream, buffer, slots_);
     MaybeResponse response = co_await Respond(exchange, peer);
     if (!response) break;
+    const HttpSlots::ResponseBytes bytes(slots_, response->body.size(),
+                                         response->is_for_application);
+    if (!bytes.fits()) response = JsonErrorResponse(503, "too many large responses at once");
     if (options_.rewrite_response) options_.rewrite_response(*response);
     if (!co_await Send(exchange, std::move(*response))) break;
     keeps_alive = co_await exchange.Finish();
@@ -73,6 +78,11 @@ asio::awaitable<HttpDispatcher::MaybeResponse> HttpDispatcher::Respond(HttpExcha
   }
   const HttpRoute& route = *match->route;
   request->path_parameters = std::move(match->path_parameters);
+  if (route.is_for_applications) {
+    const HttpExchange::ReadResult body = co_await exchange.ReadBody(0);
+    if (body != HttpExchange::ReadResult::kOk) co_return ResponseToFailedRead(body);
+    co_return co_await RespondToApplication(*request, route);
+  }
   if (!route.runs_on_loop) {
     MaybeResponse denial = co_await CheckAccess(*request, &route);
     if (denial) co_return co_await RejectHttpRequest(exchange, std::move(*denial));
@@ -101,11 +111,38 @@ asio::awaitable<HttpDispatcher::MaybeResponse> HttpDispatcher::CheckAccess(HttpR
   }
   const HttpSlots::Slot slot = slots_.ForCredentials();
   MaybeResponse denial = co_await threads_.Run(check);
-  if (request.caller.authentication == HttpCaller::Authentication::kFailed) {
-    asio::steady_timer pause(co_await asio::this_coro::executor, options_.failed_login_delay);
-    co_await pause.async_wait(asio::as_tuple(asio::use_awaitable));
-  }
+  co_await DelayFailedLogin(request);
   co_return denial;
+}
+
+asio::awaitable<void> HttpDispatcher::DelayFailedLogin(const HttpRequest& request) const {
+  if (request.caller.authentication != HttpCaller::Authentication::kFailed) co_return;
+  asio::steady_timer pause(co_await asio::this_coro::executor, options_.failed_login_delay);
+  co_await pause.async_wait(asio::as_tuple(asio::use_awaitable));
+}
+
+asio::awaitable<HttpResponse> HttpDispatcher::RespondToApplication(HttpRequest& request,
+                                                                   const HttpRoute& route) {
+  if (!slots_.admits_application())
+    co_return JsonErrorResponse(503, "too many concurrent requests");
+  const HttpSlots::Slot slot = slots_.ForApplication();
+  auto handle = [&] {
+    request.caller = Authenticate(request.peer);
+    MaybeResponse denial = DenialOf(request, route);
+    return denial ? std::move(*denial) : route.handler(request);
+  };
+  HttpResponse response = co_await application_threads_.Run(handle);
+  co_await DelayFailedLogin(request);
+  Backoff backoff(std::chrono::milliseconds(2), std::chrono::milliseconds(200), /*jitter=*/0.5);
+  while (response.retry) {
+    asio::steady_timer pause(co_await asio::this_coro::executor, backoff.Next());
+    co_await pause.async_wait(asio::as_tuple(asio::use_awaitable));
+    if (is_stopping_) break;
+    std::function<HttpResponse()> retry = std::move(response.retry);
+    response = co_await application_threads_.Run(std::ref(retry));
+  }
+  response.is_for_application = true;
+  co_return response;
 }
 
 // The permission's own 403 says more. Its 401 would open a login dialog for another site's page.

@@ -22,7 +22,8 @@ class HttpDispatcher {
       : options_(options),
         slots_(slots),
         threads_({"http-handler"}, options.handler_threads),
-        interactive_threads_({"http-console"}, options.interactive_threads) {}
+        interactive_threads_({"http-console"}, options.interactive_threads),
+        application_threads_({"http-app"}, options.application_threads) {}
 
   // All requests of one connection.
   asio::awaitable<void> Serve(HttpStream& stream, HttpPeer peer);
@@ -35,6 +36,8 @@ class HttpDispatcher {
 
   // None: the client has disconnected.
   asio::awaitable<MaybeResponse> Respond(HttpExchange& exchange, const HttpPeer& peer);
+  asio::awaitable<HttpResponse> RespondToApplication(HttpRequest& request, const HttpRoute& route);
+  asio::awaitable<void> DelayFailedLogin(const HttpRequest& request) const;
   // Sets the request's caller, and returns the denial if there is one. `route` may be null.
   asio::awaitable<MaybeResponse> CheckAccess(HttpRequest& request, const HttpRoute* route);
   MaybeResponse DenialOf(const HttpRequest& request, const HttpRoute& route) const;
@@ -48,6 +51,7 @@ class HttpDispatcher {
   std::atomic<bool> is_stopping_ = false;
   WorkQueue threads_;
   WorkQueue interactive_threads_;
+  WorkQueue application_threads_;
 };
 
 }  // namespace gneiss::server

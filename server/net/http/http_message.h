@@ -44,6 +44,10 @@ struct HttpResponse {
   // been written, and must not wait for data. It outlives the request, and is destroyed when the
   // body ends, the client disconnects or the server stops.
   std::function<HttpChunk()> next_chunk{};
+  // Of a route for applications. If set, this response is not sent: the server calls it after a
+  // pause, in which the request holds no thread. It is sent if the server stops.
+  std::function<HttpResponse()> retry{};
+  bool is_for_application = false;  // set by the server
 };
 
 }  // namespace gneiss::server

@@ -28,6 +28,7 @@ struct HttpServerOptions {
   RouteTable routes;
   std::size_t handler_threads = limits::kHttpThreads;
   std::size_t interactive_threads = 0;  // REQUIRES: not 0 if a route is interactive
+  std::size_t application_threads = 0;  // likewise
   // Of TCP; outlives the server. None: plain text, and nobody logs in.
   HttpSecurity* security = nullptr;
   // How long who could not log in waits for his answer.

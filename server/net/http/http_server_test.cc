@@ -43,6 +43,7 @@ class HttpServerTest : public ::testing::Test {
     auto server = HttpServer::Start({.address = HttpServerOptions::Address{"127.0.0.1", 0},
                                      .routes = Routes(),
                                      .interactive_threads = 1,
+                                     .application_threads = 1,
                                      .capacity = capacity_});
     ASSERT_TRUE(server) << server.error().detail;
     server_ = std::move(*server);
@@ -60,6 +61,16 @@ class HttpServerTest : public ::testing::Test {
                       return HttpResponse();
                     },
                 .is_interactive = true});
+    routes.Add({.method = "GET",
+                .path = "/application",
+                .origins = kNoPages,
+                .permission = HttpPermission::Public(),
+                .handler =
+                    [this](const HttpRequest& request) {
+                      return request.target.query.empty() ? RetryUntilReleased()
+                                                          : HttpResponse{.body = "at once"};
+                    },
+                .is_for_applications = true});
     routes.Add({.method = "POST",
                 .path = "/echo",
                 .origins = kNoPages,
@@ -80,6 +91,12 @@ class HttpServerTest : public ::testing::Test {
       }
     }
     return routes;
+  }
+  HttpResponse RetryUntilReleased() {
+    if (is_released_) return {.body = "released"};
+    has_retried_ = true;
+    has_retried_.notify_all();
+    return {.status = 503, .retry = [this] { return RetryUntilReleased(); }};
   }
   HttpResponse Handle(const HttpRequest& request) {
     const std::string path = "/" + request.target.segments.at(0);
@@ -132,6 +149,7 @@ class HttpServerTest : public ::testing::Test {
   engine::testing::TempDir dir_;
   asio::io_context context_;
   std::atomic<bool> is_released_ = false;
+  std::atomic<bool> has_retried_ = false;
   std::promise<void> gate_;
   std::function<std::function<HttpChunk()>()> make_stream_;
   std::unique_ptr<HttpServer> server_;
@@ -161,6 +179,29 @@ TEST_F(HttpServerTest, InteractiveRequestsAreBoundedAndDelayNoOthers) {
   is_released_ = true;
   is_released_.notify_all();
   server_.reset();
+}
+
+TEST_F(HttpServerTest, AnApplicationsRequestWaitsWithoutAThread) {
+  capacity_.application_requests_max = 2;
+  Start();
+  tcp::socket waiting = Connect();
+  asio::write(waiting, asio::buffer(std::string("GET /application HTTP/1.1\r\n\r\n")));
+  has_retried_.wait(false);
+  EXPECT_THAT(Exchange("GET /application?now HTTP/1.1\r\n\r\n"), EndsWith("at once"));
+  is_released_ = true;
+  EXPECT_THAT(SendAndReadUntil(waiting, "", "released"), StartsWith("HTTP/1.1 200"));
+}
+
+TEST_F(HttpServerTest, LargeResponsesThatNobodyReadsAreBounded) {
+  capacity_.response_bytes_max = 8'000'000;
+  Start();
+  std::vector<tcp::socket> readers;
+  for (const char* const status : {"200", "200", "200", "200", "503"}) {
+    EXPECT_THAT(
+        SendAndReadUntil(readers.emplace_back(Connect()), "GET /large HTTP/1.1\r\n\r\n", "\r\n"),
+        StartsWith(std::string("HTTP/1.1 ") + status));
+  }
+  EXPECT_THAT(Exchange("GET /a HTTP/1.1\r\n\r\n"), StartsWith("HTTP/1.1 200"));
 }
 
 TEST_F(HttpServerTest, AnswersOverTcp) {

@@ -28,6 +28,8 @@ struct HttpRoute {
   bool runs_on_loop = false;
   // The handler runs on separate threads with a bounded queue, and delays no other kind of route.
   bool is_interactive = false;
+  // Likewise for many clients at once. The check of access runs on those threads too.
+  bool is_for_applications = false;
   // Optional, for cheap and frequent requests: runs on the event loop once the request is
   // permitted, which saves two thread switches. If it returns none, the handler runs.
   std::function<std::optional<HttpResponse>(const HttpRequest&)> try_on_loop{};
