@@ -47,7 +47,7 @@ FOLDERS = {
     "server/broker":
         "registry/rest registry/service "
         "seed set_aside backup remote cluster/migration "
-        "share delay "
+        "share delay admin/history "
         "coordinator/share coordinator/runtime coordinator/transaction/state "
         "share/dead_letters internal_client replica/disks replica/health "
         "upstream upstream/offsets upstream/client "
@@ -82,7 +82,7 @@ FOLDERS = {
         "handlers/common admin/telemetry coordinator/group coordinator/group/protocol "
         "coordinator/transaction coordinator/runtime replica/fetch replica/replication "
         "replica/partitions cluster/controller net/dispatch security config metadata base/loops "
-        "replica/verify replica/health backup <boost/asio>",
+        "replica/verify replica/health backup delay <boost/asio>",
     "server/backup":
         "remote upstream/offsets coordinator/group coordinator/group/share replica/partitions "
         "cluster/member cluster/controller net/dispatch security config metadata <boost/json>",
@@ -100,6 +100,8 @@ FOLDERS = {
     "server/admin":
         "admin/console/overview admin/console metadata "
         "admin/metrics coordinator/group coordinator/transaction net/http net <boost/json>",
+    "server/admin/history":
+        "admin/console internal_client net/http net/dispatch security/authorizer config metadata",
     "server/admin/console/overview":
         "admin/console internal_client admin/metrics upstream upstream/client coordinator/group "
         "coordinator/group/offsets coordinator/group/protocol replica/partitions net/counters "
@@ -244,7 +246,7 @@ FOLDERS = {
     "engine/tier": "cleaner housekeeping log state database files rocks format",
     "engine/move": "cleaner housekeeping log stores store state metadata database rocks format",
     "engine/refetch": "housekeeping log database files format <rocksdb>",
-    "engine/key_index": "log state database rocks format <rocksdb>",
+    "engine/key_index": "log state database files rocks format <rocksdb>",
     "engine/verify": "cleaner log state",
     "engine/cleaner": "housekeeping log state database rocks format",
     "engine/housekeeping": "log database segment files rocks format <rocksdb>",

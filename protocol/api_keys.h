@@ -112,6 +112,7 @@ enum class ApiKey : std::int16_t {
   // From `gneiss backup` and from other brokers.
   kBackup = 20007,
   kListWaitingRecords = 20008,  // between Gneiss brokers
+  kReadHistory = 20009,         // likewise
 };
 
 }  // namespace gneiss::protocol

@@ -244,8 +244,8 @@ TEST(MessagesTest, EveryMessageOfTheSchemaIsInTheList) {
   std::set<std::string_view> names;
   for (const testing::MessageCase& type : testing::AllMessages()) names.insert(type.name);
   EXPECT_EQ(names.size(), testing::AllMessages().size());
-  // Kafka 4.4.0 has 287 definitions, 8 of which it has removed. 22 are ours.
-  EXPECT_EQ(names.size(), 301U);
+  // Kafka 4.4.0 has 287 definitions, 8 of which it has removed. 24 are ours.
+  EXPECT_EQ(names.size(), 303U);
 }
 
 }  // namespace

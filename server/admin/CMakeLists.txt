@@ -1,5 +1,6 @@
 # What operators see of the broker: the admin routes, metrics and client telemetry.
 add_subdirectory(console)
+add_subdirectory(history)
 add_subdirectory(metrics)
 add_subdirectory(telemetry)
 

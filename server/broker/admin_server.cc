@@ -6,8 +6,12 @@
 
 #include <glog/logging.h>
 
+#include "engine/stores/descriptors.h"
 #include "server/admin/console.h"
+#include "server/admin/history/history_api.h"
 #include "server/base/address_text.h"
+#include "server/config/config_change.h"
+#include "server/config/console_keys.h"
 #include "server/net/dispatch/broker.h"
 #include "server/registry/rest/rest_server.h"
 #include "server/registry/service/registry_config.h"
@@ -28,6 +32,7 @@ Status AdminServer::Start(const PageSources& sources) {
     options.security = security_.get();
     options.failed_login_delay = parts_.config.failed_login_delay;
     GNEISS_RETURN_IF_ERROR(AddConsole(asked.host, options));
+    if (parts_.broker != nullptr) AddHistory(options);
   }
   GNEISS_ASSIGN_OR_RETURN(http_, HttpServer::Start(std::move(options)));
   return {};
@@ -90,6 +95,24 @@ Status AdminServer::AddConsole(const std::string& host, HttpServerOptions& optio
   console_->AddRoutes(options.routes);
   options.interactive_threads = limits::kHttpInteractiveThreads;
   return {};
+}
+
+void AdminServer::AddHistory(HttpServerOptions& options) {
+  history_ = std::make_unique<HistoryApi>(
+      *parts_.broker, console_ != nullptr ? std::optional(console_->guard()) : std::nullopt,
+      IsTrueIn(parts_.config.static_values, kHistoryAnonymousKey));
+  history_->AddRoute(options.routes);
+  options.application_threads = limits::kHttpApplicationThreads;
+  // The stores' file descriptors must stay available.
+  const auto connections = static_cast<int>(std::clamp<std::uint64_t>(
+      engine::DescriptorLimit() / 8, std::uint64_t{2} * limits::kHttpConnectionsMax,
+      limits::kHttpBrokerConnectionsMax));
+  options.capacity.connections_max = connections;
+  options.capacity.application_requests_max = connections - limits::kHttpConnectionsMax;
+}
+
+void AdminServer::StartHistory(LazySender& sender) {
+  if (history_ != nullptr) history_->Start(sender);
 }
 
 bool AdminServer::has_console() const {

@@ -19,6 +19,8 @@ namespace gneiss::server {
 class Broker;
 class Console;
 class ConsoleGuard;
+class HistoryApi;
+class LazySender;
 class LoopMetrics;
 class RequestSender;
 class RestServer;
@@ -49,6 +51,8 @@ class AdminServer {
   void OpenControlSocket();
   // REQUIRES: has_console(); the broker is serving.
   void StartConsole(RequestSender& sender, std::vector<const LoopMetrics*> loops);
+  // REQUIRES: the broker is serving.
+  void StartHistory(LazySender& sender);
   Status StartRegistry(SchemaRegistry& schemas);
   // Comma-separated, with the bound ports; empty if it is off. Not during StartRegistry.
   const std::string& registry_urls() const { return registry_urls_; }
@@ -66,10 +70,12 @@ class AdminServer {
   ListenerSecurity SecurityOf(Listener& listener) const;
   bool ListenersAuthenticate() const;
   Status AddConsole(const std::string& host, HttpServerOptions& options);
+  void AddHistory(HttpServerOptions& options);
 
   const Parts parts_;
   std::unique_ptr<HttpSecurity> security_;
-  std::unique_ptr<Console> console_;  // null: off
+  std::unique_ptr<Console> console_;     // null: off
+  std::unique_ptr<HistoryApi> history_;  // null: no broker, or no TCP
   std::unique_ptr<HttpServer> http_;
   bool has_control_socket_ = false;
   mutable Mutex mutex_;

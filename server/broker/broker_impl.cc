@@ -785,6 +785,7 @@ Status BrokerImpl::Serve() {
     serves_peers_only_ = false;
   }
   if (admin_.has_console()) StartConsole();
+  admin_.StartHistory(sender_);
   delays_->OnBrokerReady();
   listeners_are_open_ = true;
   return {};

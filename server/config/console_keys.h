@@ -6,6 +6,7 @@
 namespace gneiss::server {
 
 inline constexpr char kConsoleAccessKey[] = "console.access";
+inline constexpr char kHistoryAnonymousKey[] = "gneiss.history.anonymous.enable";
 inline constexpr char kConsoleAllowKey[] = "console.allow";
 inline constexpr char kConsoleLogicalTypesKey[] = "console.avro.logical.types";
 
@@ -18,6 +19,8 @@ inline constexpr ConfigKey kConsoleKeys[] = {
      !kDynamic, "", "What the web console may change; empty: it is read-only"},
     {kConsoleLogicalTypesKey, ConfigType::kBoolean, "true", "", !kDynamic, "",
      "Whether the console and its API convert Avro's logical types"},
+    {kHistoryAnonymousKey, ConfigType::kBoolean, "false", "", !kDynamic, "",
+     "Whether any host may read a key's history over HTTP without a login, as User:ANONYMOUS"},
 };
 
 }  // namespace gneiss::server

@@ -31,7 +31,8 @@ constexpr std::string_view kUnlistedKeys[] = {
     kStallTimeoutKey,       kScanRateKey,
     kScanIntervalKey,       kLogFormatKey.name,
     kSeedFormatKey,         kConsoleLogicalTypesKey,
-    kSkipLostRecordsKey,    kCoordinatorMemoryKey};
+    kSkipLostRecordsKey,    kCoordinatorMemoryKey,
+    kHistoryAnonymousKey};
 
 // What Kafka 2.8 and 3.9 have and Kafka 4.4 has not, besides zookeeper.*.
 constexpr std::string_view kFormerKeys[] = {

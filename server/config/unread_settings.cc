@@ -32,6 +32,7 @@ bool IsReadOnlyByBrokers(std::string_view name) {
   return StartsWithAny(name, {"upstream.",
                               "console.",
                               "gneiss.share.",
+                              "gneiss.history.",
                               "gneiss.seed.",
                               "gneiss.proxy.",
                               "auto.create.topics.enable",

@@ -73,6 +73,7 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/find_coordinator.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/find_key.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/list_waiting_records.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/read_history.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sync_schemas.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/backup.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/check_replica.cc

@@ -27,7 +27,8 @@ constexpr ApiKey kConsoleApis[] = {ApiKey::kProduce,
                                    ApiKey::kDescribeShareGroupOffsets,
                                    ApiKey::kAlterShareGroupOffsets,
                                    ApiKey::kFindKey,
-                                   ApiKey::kListWaitingRecords};
+                                   ApiKey::kListWaitingRecords,
+                                   ApiKey::kReadHistory};
 
 }  // namespace
 

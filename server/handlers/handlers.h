@@ -66,6 +66,7 @@
 #include "server/handlers/offset_for_leader_epoch.h"
 #include "server/handlers/produce.h"
 #include "server/handlers/push_telemetry.h"
+#include "server/handlers/read_history.h"
 #include "server/handlers/remove_raft_voter.h"
 #include "server/handlers/renew_delegation_token.h"
 #include "server/handlers/sasl_authenticate.h"
@@ -179,7 +180,8 @@ using Handlers = HandlerList<
     ListDamagedReplicasHandler,
     CheckReplicaHandler,
     BackupHandler,
-    ListWaitingRecordsHandler
+    ListWaitingRecordsHandler,
+    ReadHistoryHandler
 >;
 // clang-format on
 

@@ -74,15 +74,24 @@ func readEvents(node int32, random *rand.Rand) {
 	for pause(random, 20*len(consoles)) {
 		topic := []string{"plain", "transactional"}[random.IntN(2)]
 		key, call := pickKey(topic, random), now()
-		records, ok := readHistory(node, topic, key, 5+random.IntN(30))
+		read, isConsole := readHistory, random.IntN(3) == 0
+		if isConsole {
+			read = searchRecords
+		}
+		records, ok := read(node, topic, key, 5+random.IntN(30))
 		locked(func() {
 			if !ok {
 				counts["reads failed"]++
 				return
 			}
 			k := history(topic, key)
-			k.Reads = append(k.Reads, check.Read{Span: spanAt(node, call), Records: records})
-			succeeded(topic+" reads", partitionOf(key), call)
+			span := check.Span{Call: call, Return: now()}
+			if isConsole {
+				span = spanAt(node, call)
+			} else {
+				succeeded(topic+" reads", partitionOf(key), call)
+			}
+			k.Reads = append(k.Reads, check.Read{Span: span, Records: records})
 			if len(records) > 0 {
 				known[name{topic, key}] = records[len(records)-1]
 			}
@@ -90,19 +99,60 @@ func readEvents(node int32, random *rand.Rand) {
 	}
 }
 
+// False: the history is unknown at the moment.
+func getPage(url string, page any) bool {
+	response, err := console.Get(url)
+	if err != nil {
+		return false
+	}
+	body, err := io.ReadAll(response.Body)
+	response.Body.Close()
+	if err != nil || response.StatusCode == http.StatusServiceUnavailable {
+		return false
+	}
+	if response.StatusCode != http.StatusOK || json.Unmarshal(body, page) != nil {
+		log.Fatalf("WRONG: %s: %s %s", url, response.Status, body)
+	}
+	return true
+}
+
 func readHistory(node int32, topic, key string, limit int) (records []check.Record, ok bool) {
+	for from, newest := int64(0), int64(-1); ; {
+		url := fmt.Sprintf("http://%s/topics/%s/history?key=%s&limit=%d&from=%d", consoles[node-1], topic, key, limit, from)
+		var page struct {
+			Records []struct {
+				Offset  int64
+				Value   []byte
+				Headers []struct{ Value []byte }
+			}
+			Next     *int64
+			Expected *int64 `json:"expected_offset"`
+		}
+		if !getPage(url, &page) {
+			return nil, false
+		}
+		for _, one := range page.Records {
+			id := string(one.Headers[0].Value)
+			if one.Value != nil && string(one.Value) != valueOf(id) {
+				log.Fatalf("WRONG: %s: the value of %s", url, id)
+			}
+			records, newest = append(records, check.Record{ID: id, Offset: one.Offset, Tombstone: one.Value == nil}), one.Offset
+		}
+		if page.Next == nil {
+			if page.Expected == nil || *page.Expected != newest {
+				log.Fatalf("WRONG: %s: the expected offset is not %d", url, newest)
+			}
+			return records, true
+		}
+		from = *page.Next
+	}
+}
+
+// The console's route.
+func searchRecords(node int32, topic, key string, limit int) (records []check.Record, ok bool) {
 	url := fmt.Sprintf("http://%s/topics/%s/records?key=%s&key_index=true&isolation=read_committed&limit=%d",
 		consoles[node-1], topic, key, limit)
 	for cursor := ""; ; {
-		response, err := console.Get(url + cursor)
-		if err != nil {
-			return nil, false
-		}
-		body, err := io.ReadAll(response.Body)
-		response.Body.Close()
-		if err != nil || response.StatusCode == http.StatusServiceUnavailable {
-			return nil, false
-		}
 		type field struct{ Data string }
 		var page struct {
 			Records []struct {
@@ -113,8 +163,8 @@ func readHistory(node int32, topic, key string, limit int) (records []check.Reco
 			Cursor string
 			Done   bool
 		}
-		if response.StatusCode != http.StatusOK || json.Unmarshal(body, &page) != nil {
-			log.Fatalf("WRONG: %s: %s %s", url+cursor, response.Status, body)
+		if !getPage(url+cursor, &page) {
+			return nil, false
 		}
 		for _, one := range page.Records {
 			id := one.Headers[0].Value.Data

@@ -212,6 +212,14 @@ Offset LeaderState::replicated_to() const {
   return bound;
 }
 
+std::vector<BrokerId> LeaderState::Electable() const {
+  std::vector<BrokerId> ids;
+  for (const Replica& replica : others_) {
+    if (Counts(replica.id)) ids.push_back(replica.id);
+  }
+  return ids;
+}
+
 std::vector<BrokerId> LeaderState::HoldersOf(Offset offset) const {
   std::vector<const Replica*> holders;
   for (const Replica& replica : others_) {

@@ -114,7 +114,9 @@ class LeaderState {
   LeaderEpoch leader_epoch() const { return leader_epoch_; }
   Offset epoch_start() const { return epoch_start_; }
   const std::vector<BrokerId>& isr() const { return isr_; }  // as the controller has said
-  std::int32_t min_in_sync() const;                          // as far as there are so many replicas
+  // The followers that are in the ISR, or proposed for it.
+  std::vector<BrokerId> Electable() const;
+  std::int32_t min_in_sync() const;  // as far as there are so many replicas
   std::size_t replicas() const { return others_.size() + 1; }
 
  private:

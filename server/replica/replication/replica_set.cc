@@ -122,6 +122,11 @@ int ReplicaSet::OnAlterPartitionResponse(const IsrProposal& asked, const IsrAnsw
   return static_cast<int>(state_.isr().size()) - static_cast<int>(before);
 }
 
+std::vector<BrokerId> ReplicaSet::Electable() const {
+  const MutexLock lock(mutex_);
+  return state_.Electable();
+}
+
 std::vector<BrokerId> ReplicaSet::HoldersOf(Offset offset) const {
   const MutexLock lock(mutex_);
   return state_.HoldersOf(offset);

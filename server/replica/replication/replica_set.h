@@ -72,6 +72,7 @@ class ReplicaSet : public std::enable_shared_from_this<ReplicaSet> {
   int OnAlterPartitionResponse(const IsrProposal& asked, const IsrAnswer& answer, TimePoint now)
       EXCLUDES(mutex_);
 
+  std::vector<BrokerId> Electable() const EXCLUDES(mutex_);  // as LeaderState::Electable
   // Those in sync that have the record at `offset`, the one that is furthest first.
   std::vector<BrokerId> HoldersOf(Offset offset) const EXCLUDES(mutex_);
   // All in-sync replicas have let go of what is below it.

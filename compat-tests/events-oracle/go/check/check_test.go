@@ -56,8 +56,15 @@ func TestReads(t *testing.T) {
 	expect(t, Linearizable, "prefix", func(k *Key) { k.Reads[1].Records = k.Log[1:] })
 	expect(t, Linearizable, "linearizable", func(k *Key) { k.Reads[0].Records = k.Log })
 	expect(t, Linearizable, "linearizable", func(k *Key) { k.Reads[1].Records = k.Log[:2] })
-	expect(t, Linearizable, "", func(k *Key) { k.Reads[1].Records, k.Writes[2].Stable = k.Log[:2], 50 })
-	expect(t, Linearizable, "linearizable", func(k *Key) { k.Reads[0].Span, k.Writes[2].Stable = Span{38, 39}, 50 })
+	// A commit that was acknowledged counts, wherever the last stable offset is.
+	for ended, verdict := range map[int64]string{35: "linearizable", 38: ""} {
+		expect(t, Linearizable, verdict, func(k *Key) {
+			k.Reads[1].Records, k.Writes[2].Ended, k.Writes[2].Stable = k.Log[:2], ended, 50
+		})
+	}
+	expect(t, Linearizable, "linearizable", func(k *Key) {
+		k.Reads[0].Span, k.Writes[2].Ended, k.Writes[2].Stable = Span{38, 39}, 50, 50
+	})
 }
 
 func TestConflictNeedsACause(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Conditions see all stored records. Reads see a prefix that only grows, since they end at the
-// last stable offset. Both numbers are lengths of a prefix of the final log.
+// Conditions see all stored records. Reads see a prefix that only grows, with at least those that
+// their writers knew to be committed. Both numbers are lengths of a prefix of the final log.
 type state struct{ stored, visible int }
 
 type step func(state) (bool, state)
@@ -56,7 +56,11 @@ func Linearizable(k *Key) error {
 		}
 		log = append(log, w)
 		add(w.Span, func(s state) (bool, state) { return s.stored == i, state{i + 1, s.visible} })
-		add(Span{w.Stable, w.Stable}, func(s state) (bool, state) {
+		visible := w.Stable
+		if w.Outcome == Committed {
+			visible = min(visible, w.Ended)
+		}
+		add(Span{visible, visible}, func(s state) (bool, state) {
 			return s.stored > i, state{s.stored, max(s.visible, i+1)}
 		})
 	}
