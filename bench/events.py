@@ -5,20 +5,25 @@
 conditions  rate, latency, a key's history, memory, restart and rebuild
 timers      rate and lateness beside pending timers, memory, restart and rebuild
 order       share consumers on one partition, with 1000 keys and with one
+workers     one and eight default Java workers, with 200 keys and jobs of 10 ms
+baseline    history, paced conditions and rebuild, in turn with the broker of --baseline
 nats        conditions in turn with NATS JetStream's, without fsync and with it
 """
 
 import argparse
 import contextlib
 import functools
+import http.client
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
+import statistics
+import subprocess
 import sys
 import time
-import urllib.request
 from collections.abc import Iterator
 
 import brokers
@@ -72,19 +77,31 @@ def restart(flags: argparse.Namespace, data: pathlib.Path, workload: str, **prob
         shutil.rmtree(data / "key-index")
 
 
-def history_ms(port: int, entity: int) -> float:
-    url = f"http://127.0.0.1:{port}/topics/bench/records?key=entity.{entity}"
-    url += "&key_index=true&isolation=read_committed&limit=500"
-    started, events, cursor = time.perf_counter(), 0, ""
-    while True:
-        with urllib.request.urlopen(url + cursor) as response:
-            page = json.load(response)
-        events, cursor = events + len(page["records"]), f"&cursor={page['cursor']}"
-        if page["done"]:
-            break
-    if events != 100:
-        sys.exit(f"entity.{entity} has {events} events")
-    return 1000 * (time.perf_counter() - started)
+def get(connection: http.client.HTTPConnection, path: str) -> tuple[int, bytes]:
+    connection.request("GET", path)
+    response = connection.getresponse()
+    return response.status, response.read()
+
+
+def history_ms(connection: http.client.HTTPConnection, entity: int) -> float:
+    """Until the last byte, without the parsing. 0.5.0 has only the console's route."""
+    key = f"key=entity.{entity}"
+    started = time.perf_counter()
+    status, body = get(connection, f"/topics/bench/history?{key}")
+    if status == http.HTTPStatus.NOT_FOUND:
+        started = time.perf_counter()
+        query = f"{key}&key_index=true&isolation=read_committed&limit=500"
+        status, body = get(connection, f"/topics/bench/records?{query}")
+    elapsed = time.perf_counter() - started
+    if status != http.HTTPStatus.OK or len(json.loads(body)["records"]) != 100:
+        sys.exit(f"entity.{entity} does not have 100 events: {status} {body[:200]!r}")
+    return 1000 * elapsed
+
+
+def histories(port: int) -> Figures:
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port)) as connection:
+        times = [history_ms(connection, entity) for entity in range(ENTITIES)]
+    return {"history p50 ms": statistics.median(times), "history ms at most": max(times)}
 
 
 def show_memory(ordinary: float, ours: float) -> None:
@@ -96,14 +113,13 @@ def conditions(flags: argparse.Namespace, folder: pathlib.Path) -> None:
     run = {**keys, "workers": flags.writers, "duration": f"{flags.seconds}s"}
     peaks, port = [], free_port()
     for kind, configs in (("ordinary", FSYNC), ("conditional", CONDITIONAL)):
-        http = f"--http_address=127.0.0.1:{port}"
-        with gneiss(flags, folder / kind, http) as broker, PeakMemory(broker) as peak:
+        address = f"--http_address=127.0.0.1:{port}"
+        with gneiss(flags, folder / kind, address) as broker, PeakMemory(broker) as peak:
             create(broker, configs)
             show(f"{kind}, fill", load(broker, "fill", entities=ENTITIES, **keys))
             broker.settle()
             if kind == "conditional":
-                times = sorted(history_ms(port, entity) for entity in range(ENTITIES))
-                show("100 events read", {"p50 ms": times[ENTITIES // 2], "ms at most": times[-1]})
+                show("100 events", histories(port))
             for name, rate in (("paced", flags.rate), ("full speed", 0)):
                 os.sync()
                 show(f"{kind}, {name}", load(broker, "conditions", rate=rate, **run))
@@ -137,6 +153,59 @@ def order(flags: argparse.Namespace, folder: pathlib.Path) -> None:
             share.create_topic(call, "bench", 1, {"gneiss.share.key.order": "true"})
             share.configure_group(call, "bench", {"share.auto.offset.reset": "earliest"})
             show(f"order by key, {keys} distinct", load(broker, "order", keys=keys, **run))
+
+
+def workers(flags: argparse.Namespace, folder: pathlib.Path) -> None:
+    command = brokers.java_load(str(ROOT / "build/compat"), "KeyWorkers")
+    port = free_port()
+    with gneiss(flags, folder / "data", f"--http_address=127.0.0.1:{port}") as broker:
+        call, sent = Client(broker.port).call, 0.0
+        for count in (1, 8):
+            name, jobs = f"workers-{count}", int(flags.seconds * 100 * count)
+            share.create_topic(call, name, 1, {"gneiss.share.key.order": "true"})
+            share.configure_group(call, name, {"share.auto.offset.reset": "earliest"})
+            arguments = [f"127.0.0.1:{broker.port}", name, str(count), str(jobs)]
+            figures = json.loads(subprocess.check_output([*command, *arguments]))
+            with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port)) as connection:
+                metrics = get(connection, "/metrics")[1].decode()
+            (total,) = re.findall(r'gneiss_response_bytes_total\{api="ShareFetch"\} (.*)', metrics)
+            figures["response bytes per byte of a job"] = (float(total) - sent) / (100 * jobs)
+            sent = float(total)
+            show(name, figures)
+
+
+def baseline(flags: argparse.Namespace, folder: pathlib.Path) -> None:
+    programs = {"today": flags.gneiss, "baseline": flags.baseline}
+    port = free_port()
+
+    def run(name: str, workload: str, broker: Broker, **more: object) -> Figures:
+        return load(broker, workload, keys=flags.keys, state=folder / f"{name}.offsets", **more)
+
+    def start(name: str) -> Broker:
+        return Broker([programs[name], f"--http_address=127.0.0.1:{port}"], folder / name)
+
+    for name in programs:
+        broker = start(name)
+        create(broker, CONDITIONAL)
+        show(f"{name}, fill", run(name, "fill", broker, entities=ENTITIES))
+        broker.settle()
+        broker.stop()
+    runs: dict[str, list[Figures]] = {name: [] for name in programs}
+    paced = {"workers": flags.writers, "rate": flags.rate, "duration": f"{flags.seconds}s"}
+    for number in range(flags.rounds):
+        for name in sorted(programs, reverse=number % 2 == 1):
+            shutil.rmtree(folder / name / "key-index")
+            os.sync()
+            started = time.monotonic()
+            broker = start(name)
+            run(name, "conditions", broker)
+            figures = {"rebuild s": time.monotonic() - started}
+            broker.settle()
+            figures["rebuild and its compactions, CPU s"] = broker.cpu_seconds()
+            os.sync()
+            runs[name].append(figures | histories(port) | run(name, "conditions", broker, **paced))
+            broker.stop()
+    brokers.print_spreads(runs)
 
 
 class Nats(Process):
@@ -188,14 +257,15 @@ def nats(flags: argparse.Namespace, folder: pathlib.Path) -> None:
 
 
 def main() -> None:
-    parts = {part.__name__: part for part in (conditions, timers, order, nats)}
+    parts = {part.__name__: part for part in (conditions, timers, order, workers, baseline, nats)}
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
     parser.add_argument("--gneiss", default=str(ROOT / "build/bin/gneiss"))
     parser.add_argument("--nats_server", default="nats-server")
+    parser.add_argument("--baseline", help="the gneiss of another release")
     parser.add_argument("--dir", default=str(ROOT / "build"), help="where the data is kept")
-    parser.add_argument("--parts", nargs="+", choices=parts, default=list(parts))
+    parser.add_argument("--parts", nargs="+", choices=parts)
     parser.add_argument("--keys", type=int, default=10_000_000)
     parser.add_argument("--nats_keys", type=int, default=1_000_000, help="for both servers")
     parser.add_argument("--pending", type=int, default=10_000_000, help="timers")
@@ -204,8 +274,11 @@ def main() -> None:
     parser.add_argument("--consumers", type=int, default=4)
     parser.add_argument("--rate", type=int, default=20_000, help="of the paced loads")
     parser.add_argument("--seconds", type=float, default=9, help="of each load, over all rounds")
-    parser.add_argument("--rounds", type=int, default=3, help="beside NATS")
+    parser.add_argument("--rounds", type=int, default=3, help="beside NATS or the baseline")
     flags = parser.parse_args()
+    flags.parts = flags.parts or [name for name in parts if name != "baseline" or flags.baseline]
+    if "baseline" in flags.parts and not flags.baseline:
+        parser.error("the part baseline needs --baseline")
     if "nats" in flags.parts and not shutil.which(flags.nats_server):
         parser.error("the part nats needs --nats_server")
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("stopped"))
