@@ -28,7 +28,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
  *
  * <pre>
  * gneiss topics --bootstrap-server localhost:9092 --create --topic accounts \
- *   --config gneiss.conditional.append=true --config retention.ms=-1
+ *   --config gneiss.conditional.append=true --config retention.ms=-1 --config gneiss.strict.headers=true
  * java -cp 'kafka/libs/*' Account.java localhost:9092 http://localhost:9644
  * </pre>
  */
@@ -38,17 +38,17 @@ public final class Account implements AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
-    /** The offset is that of the newest event, or -1. */
+    /** The offset is the one to expect. */
     record State(long balance, long offset, Set<String> eventIds) {}
 
-    private final String console;
+    private final String http;
     private final String key;
     // Each writer has its own, because a conflict fails the whole batch.
     private final KafkaProducer<String, String> producer;
 
-    Account(String bootstrap, String console, String key) {
+    Account(String bootstrap, String http, String key) {
         var text = new StringSerializer();
-        this.console = console;
+        this.http = http;
         this.key = key;
         this.producer = new KafkaProducer<>(Map.of("bootstrap.servers", bootstrap), text, text);
     }
@@ -102,20 +102,21 @@ public final class Account implements AutoCloseable {
     }
 
     State read() throws IOException, InterruptedException {
-        String url = console + "/topics/" + TOPIC + "/records?key_format=text&key_index=true&isolation=read_committed&key="
-                + URLEncoder.encode(key, UTF_8);
+        String url = http + "/topics/" + TOPIC + "/history?key=" + URLEncoder.encode(key, UTF_8);
         long balance = 0;
-        long offset = -1;
         var eventIds = new HashSet<String>();
-        for (JsonNode page = get(url); ; page = get(url + "&cursor=" + page.get("cursor").asText())) {
+        for (JsonNode page = get(url); ; page = get(url + "&from=" + page.get("next").asLong())) {
             for (JsonNode record : page.get("records")) {
-                JsonNode event = JSON.readTree(record.at("/value/data").asText());
+                if (record.get("value").isNull()) { // a tombstone closes the account
+                    balance = 0;
+                    continue;
+                }
+                JsonNode event = JSON.readTree(record.get("value").binaryValue());
                 balance += event.get("amount").asLong();
                 eventIds.add(event.get("id").asText());
-                offset = record.get("offset").asLong();
             }
-            if (page.get("done").asBoolean()) {
-                return new State(balance, offset, eventIds);
+            if (page.get("next").isNull()) {
+                return new State(balance, page.get("expected_offset").asLong(), eventIds);
             }
         }
     }
@@ -127,8 +128,8 @@ public final class Account implements AutoCloseable {
             if (response.statusCode() == 200) {
                 return JSON.readTree(response.body());
             }
-            // 503: the history is not known yet, as after a failover.
-            if (response.statusCode() != 503 || attempt == ATTEMPTS) {
+            // A quota, or a wait as after a failover.
+            if (!Set.of(429, 503).contains(response.statusCode()) || attempt == ATTEMPTS) {
                 throw new IOException(response.statusCode() + " " + response.body());
             }
             Thread.sleep(200);

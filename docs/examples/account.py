@@ -2,11 +2,13 @@
 """Two writers withdraw from one account at the same time, and never overdraw it.
 
 gneiss topics --bootstrap-server localhost:9092 --create --topic accounts \\
-  --config gneiss.conditional.append=true --config retention.ms=-1
+  --config gneiss.conditional.append=true --config retention.ms=-1 \\
+  --config gneiss.strict.headers=true
 pip install confluent-kafka
 python3 account.py localhost:9092 http://localhost:9644
 """
 
+import base64
 import json
 import sys
 import time
@@ -29,7 +31,7 @@ def get_json(url: str) -> Any:
             with urllib.request.urlopen(url, timeout=30) as response:
                 return json.load(response)
         except urllib.error.HTTPError as error:
-            if error.code != 503:  # 503: the history is not known yet, as after a failover
+            if error.code not in (429, 503):  # a quota, or a wait as after a failover
                 raise
         time.sleep(0.2)
     raise TimeoutError(url)
@@ -38,8 +40,8 @@ def get_json(url: str) -> Any:
 class Account:
     """For one thread. It has its own producer, because a conflict fails the whole batch."""
 
-    def __init__(self, bootstrap: str, console: str, key: str) -> None:
-        self.console = console
+    def __init__(self, bootstrap: str, http: str, key: str) -> None:
+        self.http = http
         self.key = key
         self.producer = Producer(
             {
@@ -50,24 +52,21 @@ class Account:
         )
 
     def read(self) -> tuple[dict[str, int], int]:
-        """The amounts by event id, and the offset of the newest event, or -1."""
-        amounts, offset = {}, -1
-        query = {
-            "key": self.key,
-            "key_format": "text",
-            "key_index": "true",
-            "isolation": "read_committed",
-        }
+        """The amounts by event id, and the offset to expect."""
+        amounts: dict[str, int] = {}
+        start = 0
         while True:
-            page = get_json(
-                f"{self.console}/topics/{TOPIC}/records?{urllib.parse.urlencode(query)}"
-            )
+            query = urllib.parse.urlencode({"key": self.key, "from": start})
+            page = get_json(f"{self.http}/topics/{TOPIC}/history?{query}")
             for record in page["records"]:
-                event = json.loads(record["value"]["data"])
-                amounts[event["id"]], offset = event["amount"], record["offset"]
-            if page["done"]:
-                return amounts, offset
-            query["cursor"] = page["cursor"]
+                if record["value"] is None:  # a tombstone closes the account
+                    amounts.clear()
+                    continue
+                event = json.loads(base64.b64decode(record["value"]))
+                amounts[event["id"]] = event["amount"]
+            if page["next"] is None:
+                return amounts, page["expected_offset"]
+            start = page["next"]
 
     def add(self, amount: int) -> bool:
         """Books the amount once. False if it would overdraw the account."""
@@ -108,9 +107,9 @@ def withdraw_all(account: Account) -> int:
     return withdrawals
 
 
-def main(bootstrap: str, console: str) -> None:
+def main(bootstrap: str, http: str) -> None:
     key = f"account-{uuid.uuid4()}"
-    alice, bob = Account(bootstrap, console, key), Account(bootstrap, console, key)
+    alice, bob = Account(bootstrap, http, key), Account(bootstrap, http, key)
     alice.add(100)
     with ThreadPoolExecutor() as threads:
         withdrawals = sum(threads.map(withdraw_all, [alice, bob]))
