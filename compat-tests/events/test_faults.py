@@ -17,6 +17,7 @@ from events_case import (
     await_equal,
     due_times,
     now_ms,
+    offsets,
     values,
     wait_for,
 )
@@ -81,6 +82,26 @@ class StandaloneTest(EventsCase):
                 KAFKA_STORAGE_ERROR, topic, batch, allowed=[KAFKA_STORAGE_ERROR]
             )
         self.assertEqual(brokers.send(topic, new), 1)
+
+    def test_a_bulk_load_meets_a_full_disk_and_a_power_cut(self) -> None:
+        brokers, topic = self.brokers, self.create(CONDITIONAL)
+        index, keys, rounds = brokers.data / "key-index", 20_000, 60
+        batch = batch_of([record(str(key), b"") for key in range(keys)], compressed=True)
+        for _ in range(rounds):
+            produce(brokers.call, topic, batch)
+
+        def fill_disk() -> None:
+            with brokers.disks[self.node].being(State.FULL):
+                brokers.request(self.node, f"/topics/{topic}/history?key=7")
+
+        for fault in (fill_disk, self.cut_power):
+            with brokers.down(self.node):
+                shutil.rmtree(index)
+            wait_for(lambda: any(index.glob("bulk-*")) or any(index.glob("*.sst")), "the load")
+            fault()
+            page = brokers.read(f"/topics/{topic}/history?key=7")
+            self.assertEqual(offsets(page["records"]), list(range(7, rounds * keys, keys)))
+            self.assertEqual(brokers.newest(topic, "7"), page["expected_offset"])
 
     def test_a_write_gets_an_error_if_damage_stops_the_rebuild(self) -> None:
         brokers, topic = self.start({"gneiss.log.scan.bytes.per.second": "0"}), "damaged"
