@@ -50,7 +50,9 @@ class ConfigsTest(EventsCase):
         self.assertNotIn(warning, brokers.first.log_tail(1 << 20))
         as_in_0_5_0 = self.create(CONDITIONAL | {"gneiss.conditional.own.retention": "false"})
         self.assertEqual(brokers.configs(as_in_0_5_0)["retention.bytes"], "1")
-        wait_for(lambda: f"{warning} topic={as_in_0_5_0}" in brokers.first.log_tail(), warning)
+        advice = "set the topic's cleanup.policy=delete and retention.bytes=-1"
+        line = f"{warning} topic={as_in_0_5_0}: {advice}"
+        wait_for(lambda: line in brokers.first.log_tail(), line)
 
     def test_the_configs_never_change(self) -> None:
         brokers, ordinary = self.brokers, self.create({"cleanup.policy": "compact"})

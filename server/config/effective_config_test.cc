@@ -196,16 +196,17 @@ TEST_F(EffectiveConfigTest, PasswordsAreNeverShown) {
 
 TEST_F(EffectiveConfigTest, OnlyAConditionalTopicOfAnEarlierReleaseInheritsWhatRemovesEvents) {
   ConfigMap configs{{kConditionalAppendConfig, "true"}, {"retention.ms", "-1"}};
-  const auto removing = [&] {
-    return RemovingDefault(configs, ResolveTopicConfig(broker_, image_, configs));
+  const auto overrides = [&] {
+    return OverridesThatKeepEvents(configs, ResolveTopicConfig(broker_, image_, configs));
   };
-  EXPECT_EQ(removing(), "");
+  EXPECT_EQ(overrides(), ConfigMap());
   broker_.static_values["log.retention.bytes"] = "1000";
-  EXPECT_EQ(removing(), "retention.bytes");
+  EXPECT_EQ(overrides(), (ConfigMap{{"retention.bytes", "-1"}}));
+  // With the first of them alone, the size limit would begin to apply.
   broker_.static_values["log.cleanup.policy"] = "compact";
-  EXPECT_EQ(removing(), "cleanup.policy");
+  EXPECT_EQ(overrides(), (ConfigMap{{"cleanup.policy", "delete"}, {"retention.bytes", "-1"}}));
   CompleteNewEventTopic(configs);
-  EXPECT_EQ(removing(), "");
+  EXPECT_EQ(overrides(), ConfigMap());
   EXPECT_EQ(Topic("retention.bytes", configs).value, "-1");
   EXPECT_EQ(Topic("cleanup.policy", configs).value, "delete");
   configs["retention.bytes"] = "5";

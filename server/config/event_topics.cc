@@ -53,11 +53,15 @@ std::optional<std::string_view> EventTopicDefault(const ConfigMap& configs, std:
   return std::nullopt;
 }
 
-std::string_view RemovingDefault(const ConfigMap& configs, const TopicConfig& effective) {
-  if (!effective.events.has_conditions) return {};
-  if (effective.cleanup_compact && !configs.contains("cleanup.policy")) return "cleanup.policy";
-  const bool limits_size = effective.cleanup_delete && effective.retention_bytes >= 0;
-  return limits_size && !configs.contains("retention.bytes") ? "retention.bytes" : "";
+ConfigMap OverridesThatKeepEvents(const ConfigMap& configs, const TopicConfig& effective) {
+  ConfigMap overrides;
+  if (!effective.events.has_conditions) return overrides;
+  if (effective.cleanup_compact && !configs.contains("cleanup.policy"))
+    overrides["cleanup.policy"] = "delete";
+  const bool deletes = effective.cleanup_delete || !overrides.empty();
+  if (deletes && effective.retention_bytes >= 0 && !configs.contains("retention.bytes"))
+    overrides["retention.bytes"] = "-1";
+  return overrides;
 }
 
 // A delay topic states that it is only compacted. An undo returns a topic as it was.

@@ -32,8 +32,8 @@ EventConfig ReadEventConfig(const MetadataImage& image, const std::string& topic
 
 // The default of the config `name` for a topic with these configs, if that is not the broker's.
 std::optional<std::string_view> EventTopicDefault(const ConfigMap& configs, std::string_view name);
-// The topic config by which a default of the broker removes events of this topic; or nothing.
-std::string_view RemovingDefault(const ConfigMap& configs, const TopicConfig& effective);
+// The topic configs to set so that no default of the broker removes events of this topic.
+ConfigMap OverridesThatKeepEvents(const ConfigMap& configs, const TopicConfig& effective);
 // Adds kOwnRetentionConfig where it belongs.
 void CompleteNewEventTopic(ConfigMap& configs);
 

@@ -318,7 +318,7 @@ client::CreateTopics::Topic Joining::RequestFor(const TopicImage& topic, const C
   }
   // As a new conditional topic it would not inherit compaction, and its retention.ms would apply.
   const TopicConfig effective = ResolveTopicConfig(options_.config, cluster, settings);
-  if (RemovingDefault(settings, effective) == "cleanup.policy")
+  if (OverridesThatKeepEvents(settings, effective).contains("cleanup.policy"))
     settings["cleanup.policy"] = effective.cleanup_delete ? "compact,delete" : "compact";
   for (const auto& [name, value] : settings) {
     // Where a clone came from is nobody else's business.

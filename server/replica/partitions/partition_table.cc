@@ -492,14 +492,16 @@ class OwnPartitions {
   static void WarnOfRemovingDefault(const MetadataImage& image, const Draft& draft) {
     if (!draft.config->events.has_conditions) return;
     const ConfigMap& configs = image.Configs(ConfigResourceType::kTopic, draft.topic->name);
-    const std::string_view cause = RemovingDefault(configs, *draft.config);
+    const ConfigMap overrides = OverridesThatKeepEvents(configs, *draft.config);
     const auto has_warned = [&](const PartitionPtr& old) {
-      return old != nullptr && RemovingDefault(configs, *old->config) == cause;
+      return old != nullptr && OverridesThatKeepEvents(configs, *old->config) == overrides;
     };
-    if (cause.empty() || std::ranges::any_of(draft.old, has_warned)) return;
+    if (overrides.empty() || std::ranges::any_of(draft.old, has_warned)) return;
+    std::string advice;
+    for (const auto& [name, value] : overrides)
+      advice.append(advice.empty() ? "" : " and ").append(name).append("=").append(value);
     LOG_BURST(WARNING, "a default of the broker removes events of a conditional topic")
-        << " topic=" << draft.topic->name << " setting=log." << cause << ": set the topic's "
-        << cause << (cause == "cleanup.policy" ? "=delete" : "=-1") << " to keep them";
+        << " topic=" << draft.topic->name << ": set the topic's " << advice << " to keep them";
   }
 
   Partitions Snapshot(const std::string& topic) const {
