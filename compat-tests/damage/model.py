@@ -59,6 +59,14 @@ def read(call: Call, topic: str, committed: bool) -> list[Record]:
         assert data["Records"], f"a consumer of {topic} hangs at {position}: {data}"
 
 
+def unstable_keys(call: Call, topic: str) -> set[bytes | None]:
+    """Those with a record in or behind an open transaction."""
+    topics = [{"Name": topic, "Partitions": [{"Timestamp": -1}]}]
+    response = call("ListOffsets", 7, ReplicaId=-1, IsolationLevel=1, Topics=topics)
+    stable = response["Topics"][0]["Partitions"][0]["Offset"]
+    return {key for offset, key, _ in read(call, topic, committed=False) if offset >= stable}
+
+
 def live_keys(log: list[Record]) -> list[Record]:
     return sorted(one for one in {record[1]: record for record in log}.values() if one[2])
 
@@ -162,7 +170,7 @@ class Model:
 
         stable = logs(committed=True)
         try:
-            self._compare_reads(get, stable)
+            self._compare_reads(get, call, stable)
         except AssertionError as error:
             if logs(committed=True) != stable:
                 raise UnavailableError("a transaction has ended meanwhile") from error
@@ -217,15 +225,21 @@ class Model:
     def _check_index(self, get: Get, call: Call) -> None:
         if not self._event_topics:
             return
-        self._compare_reads(get, {topic: self._expected(topic, True) for topic in EVENT_TOPICS})
+        self._compare_reads(get, call, {one: self._expected(one, True) for one in EVENT_TOPICS})
+        seen = [one["offset"] for one in get("/topics/ledger/history?key=last")["records"]]
+        written = [one[0] for one in self._written["ledger"] if one[1] == b"last"]
+        assert seen == written, f"behind a transaction, a history is {seen}, not {written}"
         counted = {
             topic: [one for one in self._written[topic] if (topic, one) not in self._hidden]
             for topic in EVENT_TOPICS
         }
         self._compare_conditions(call, counted, ["t0", "t1", *self._plain_keys()])
 
-    def _compare_reads(self, get: Get, logs: dict[str, list[Record]]) -> None:
+    def _compare_reads(self, get: Get, call: Call, logs: dict[str, list[Record]]) -> None:
+        unstable = unstable_keys(call, "ledger")  # the console's route refuses these
         for key in ("t0", "t1", "open", *self._plain_keys()):
+            if key.encode() in unstable:
+                continue
             seen = [one["offset"] for one in event_topics.history(get, "ledger", key)]
             expected = [one[0] for one in logs["ledger"] if one[1] == key.encode()]
             assert seen == expected, f"the history of {key} is {seen}, not {expected}"
