@@ -53,6 +53,7 @@ void TakeProperties(const rocksdb::TableProperties& table, LogFile& file) {
   if (!batches) {
     const bool is_cut_alone = HoldsNoBatches(table) || file.max_offset == kBehindAll;
     if (is_cut_alone) file.max_offset = file.min_offset - 1;
+    file.lacks_properties = true;
     return;
   }
   file.min_offset = batches->min_offset;

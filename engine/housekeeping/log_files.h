@@ -24,6 +24,7 @@ struct LogFile {
   std::int64_t file_bytes = 0;
   bool damaged = false;  // as far as is known: it is not to be rewritten
   bool is_compressed = false;
+  bool lacks_properties = false;  // another program has written it, so its age is unknown
 
   // What merging and log compaction go by, so that compression does not change their results.
   std::int64_t uncompressed_bytes() const { return is_compressed ? batch_bytes : file_bytes; }

@@ -75,8 +75,8 @@ std::optional<MergeRange> ChooseMerge(std::span<const LogFile> files, const Merg
 std::optional<MergeRange> ChooseSplit(std::span<const LogFile> files, const MergeRules& rules,
                                       Offset from) {
   const auto large = std::ranges::find_if(files, [&](const LogFile& file) {
-    const bool large = file.file_bytes > rules.split_bytes;
-    return large && file.level > 0 && !file.damaged && file.max_offset >= from;
+    const bool large = file.file_bytes > rules.split_bytes && file.level > 0;
+    return (large || file.lacks_properties) && !file.damaged && file.max_offset >= from;
   });
   if (large == files.end()) return std::nullopt;
   return MergeRange{static_cast<std::size_t>(large - files.begin()), 1};

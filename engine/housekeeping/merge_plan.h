@@ -35,7 +35,8 @@ struct MergeRange {
 std::optional<MergeRange> ChooseMerge(std::span<const LogFile> files, const MergeRules& rules);
 
 // A file that is larger than segment.bytes by more than a quarter: a flush may join memtables, and
-// segment.bytes may have been lowered. Only those that end at `from` or later.
+// segment.bytes may have been lowered. Or one that lacks our properties, without which it would
+// never expire. Only those that end at `from` or later.
 std::optional<MergeRange> ChooseSplit(std::span<const LogFile> files, const MergeRules& rules,
                                       Offset from);
 
