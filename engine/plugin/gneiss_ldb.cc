@@ -131,6 +131,12 @@ int Main(std::vector<std::string> arguments) {
     const std::string command(CommandIn(arguments));
     const Status allowed = CheckCommand(database, command);
     if (!allowed) return Fail(allowed.error().detail);
+    if (AwaitsJournalReplay(database)) {
+      std::fprintf(stderr,
+                   "%s: the broker has not shut down. After a power cut its newest batches may be "
+                   "only in the journal, which this tool does not read: start the broker once\n",
+                   kProgram);
+    }
     if (ChangesFamilies(command)) {
       const Status changed = ChangeFamilies(database, command, SubjectIn(arguments));
       if (!changed) return Fail(changed.error().detail);

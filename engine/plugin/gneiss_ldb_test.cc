@@ -92,5 +92,16 @@ TEST_F(GneissLdbTest, AfterAFlushRocksDbHasEveryRecord) {
   EXPECT_THAT(Ldb("--column_family=orders-0 dump --count_only"), HasSubstr("Keys in range: 3"));
 }
 
+TEST_F(GneissLdbTest, WarnsOfAJournalThatNoBrokerHasReplayed) {
+  const auto output = [this] { return Ldb("list_column_families 2>&1"); };
+  const std::filesystem::path journal = path_ / format::kSegmentsDirectory / "99.journal";
+  std::ofstream(journal).flush();
+  EXPECT_THAT(output(), Not(HasSubstr("start the broker once")));
+  Close();
+  EXPECT_THAT(output(), HasSubstr("start the broker once"));
+  std::filesystem::remove(journal);
+  EXPECT_THAT(output(), Not(HasSubstr("start the broker once")));
+}
+
 }  // namespace
 }  // namespace gneiss::engine

@@ -99,13 +99,19 @@ TEST_F(PluginTest, WhatANewerBuildWroteIsReadOnly) {
       << format::FormatFileText(format::kDirectoryFormat + 1);
   EXPECT_TRUE(CheckCommand(StorePath(), "scan").has_value());
   EXPECT_TRUE(CheckCommand(StorePath() / "", "list_column_families").has_value());
-  for (const char* command : {"compact", "put", "checkpoint", "repair", "a_command_to_come"}) {
+  for (const char* command : {"compact", "put", "checkpoint", "a_command_to_come"}) {
     const Status allowed = CheckCommand(StorePath(), command);
     ASSERT_FALSE(allowed.has_value()) << command;
     EXPECT_EQ(allowed.error().code, Errc::kUnsupportedVersion);
   }
   std::ofstream(dir_ / format::kFormatFile, std::ios::trunc)
       << format::FormatFileText(format::kDirectoryFormat);
+}
+
+TEST_F(PluginTest, RocksDbsRepairIsRefused) {
+  const Status allowed = CheckCommand(StorePath(), "repair");
+  ASSERT_FALSE(allowed.has_value());
+  EXPECT_TRUE(allowed.error().detail.contains("gneiss repair"));
 }
 
 TEST_F(PluginTest, FamiliesAreMadeAndDroppedInAStoreThatNobodyHasOpen) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/plugin/tool_store.h"
 
+#include <fcntl.h>
+
 #include <algorithm>
 #include <array>
 #include <fstream>
@@ -8,11 +10,13 @@
 #include <memory>
 #include <string>
 
+#include "engine/base/descriptor.h"
 #include "engine/base/rocks_status.h"
 #include "engine/format/format.h"
 #include "engine/format/key_index_format.h"
 #include "engine/rocks/log_filter.h"
 #include "engine/rocks/rocks_options.h"
+#include "engine/segment/segment_journal.h"
 
 namespace gneiss::engine {
 namespace {
@@ -110,6 +114,10 @@ Result<format::PartitionRef> FindPartition(const fs::path& store, std::string_vi
 }
 
 Status CheckCommand(const fs::path& database, std::string_view command) {
+  if (command == "repair") {
+    return Fail(Errc::kInvalidArgument,
+                "RocksDB's repair drops the partitions that have no SST yet: use gneiss repair");
+  }
   std::ifstream file(fs::absolute(database).lexically_normal() / ".." / format::kFormatFile);
   if (!file) return {};
   const std::string text{std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
@@ -119,6 +127,14 @@ Status CheckCommand(const fs::path& database, std::string_view command) {
   return Fail(Errc::kUnsupportedVersion,
               "the data directory has format " + std::to_string(*written) + ", this build knows " +
                   std::to_string(format::kDirectoryFormat) + ": it is read-only here");
+}
+
+bool AwaitsJournalReplay(const fs::path& store) {
+  if (!HasJournal(store)) return false;
+  const Descriptor file(store / "LOCK", O_RDONLY);
+  struct flock lock{};
+  lock.l_type = F_WRLCK;
+  return !file.ok() || ::fcntl(file.get(), F_GETLK, &lock) != 0 || lock.l_type == F_UNLCK;
 }
 
 ToolOptions OptionsFor(const fs::path& database) {

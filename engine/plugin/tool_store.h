@@ -46,6 +46,9 @@ Result<format::PartitionRef> FindPartition(const std::filesystem::path& store,
 // unless `command` of ldb only reads. Anything without a FORMAT file beside it is let through.
 Status CheckCommand(const std::filesystem::path& database, std::string_view command);
 
+// The store has a journal, and no broker has it open. REQUIRES: this process has not opened it.
+bool AwaitsJournalReplay(const std::filesystem::path& store);
+
 // As the broker opens it, so that what the tools write is what the broker would have written; with
 // fewer files open, and nothing is created.
 struct ToolOptions {

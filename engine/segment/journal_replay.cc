@@ -146,6 +146,10 @@ class JournalReplay {
 }  // namespace
 
 // Damage to the journal matters only where a segment has lost the same bytes.
+bool HasJournal(const std::filesystem::path& store) {
+  return !NumberedFiles(store / format::kSegmentsDirectory, kJournalExtension).empty();
+}
+
 Status ReplayJournal(const std::filesystem::path& store, rocksdb::FileSystem& files) {
   const std::filesystem::path directory = store / format::kSegmentsDirectory;
   std::error_code error;
