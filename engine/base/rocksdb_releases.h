@@ -22,6 +22,11 @@ inline rocksdb::Status EnableFileDeletions(rocksdb::DB& db) {
 #endif
 }
 
+// The newest format_version of SSTs that it reads.
+inline constexpr unsigned kTableFormatMax = ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR >= 1004  ? 7
+                                            : ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR >= 806 ? 6
+                                                                                         : 5;
+
 // Whether Resume takes back every DisableFileDeletions, whoever has asked for it.
 inline constexpr bool kResumeEnablesFileDeletions =
     ROCKSDB_MAJOR < 8 || (ROCKSDB_MAJOR == 8 && ROCKSDB_MINOR < 7);

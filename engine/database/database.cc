@@ -12,6 +12,7 @@
 
 #include "engine/base/rocks_status.h"
 #include "engine/database/flush_gate.h"
+#include "engine/database/foreign_changes.h"
 #include "engine/database/left_files.h"
 #include "engine/database/log_check.h"
 #include "engine/database/merge_failures.h"
@@ -99,7 +100,10 @@ Result<std::shared_ptr<Database>> Database::Open(
   // The data directory may be a volume that is open to all.
   const std::error_code error = CreatePrivateDirectory(path, 0750);
   if (error) return FromSystem(error, "create " + path.string());
+  GNEISS_RETURN_IF_ERROR(UndoRepairDb(path));
   GNEISS_ASSIGN_OR_RETURN(LogCheck logs, CheckLogFiles(path));
+  // Another program leaves a MANIFEST of which we have no size.
+  if (!logs.has_synced_sizes) GNEISS_RETURN_IF_ERROR(CheckTableFormats(path));
   GNEISS_RETURN_IF_ERROR(logs.ToStatus(path));
   GNEISS_RETURN_IF_ERROR(
       FromRocks(RestoreCurrent(path, *base), "write CURRENT of " + path.string()));
@@ -117,8 +121,14 @@ Result<std::shared_ptr<Database>> Database::Open(
   options.max_manifest_file_size =
       std::min(options.max_manifest_file_size,
                kManifestBytes + kBytesPerFile * (before ? before->files.size() : 0));
-  const Status opened =
-      FromRocks(database->OpenPastDamage(path, options, special), "open " + path.string());
+  rocksdb::Status status = database->OpenPastDamage(path, options, special);
+  if (HasTooManyLevels(status)) {
+    GNEISS_RETURN_IF_ERROR(ReduceLevels(path, options, special, base));
+    GNEISS_ASSIGN_OR_RETURN(logs, CheckLogFiles(path));
+    status = database->OpenPastDamage(path, options, special);
+  }
+  database->file_system_->EndOpening();
+  const Status opened = FromRocks(status, "open " + path.string());
   if (!opened && before && IsFullDisk(opened.error()))
     RemoveFilesOfFailedOpen(path, *before, *base);
   GNEISS_RETURN_IF_ERROR(opened);
@@ -139,7 +149,6 @@ rocksdb::Status Database::OpenPastDamage(
   } while (!opened.ok() && file_system_->ReplaceUnreadableTables(opened));
   db_.reset(db);
   if (db != nullptr) env_->Attach(*db);
-  file_system_->EndOpening();
   // It got no stand-in, because the MANIFEST does not name some other SST.
   if (TellsOfTable(opened) && opened.ToString().contains("No such file or directory"))
     return rocksdb::Status::Corruption("Missing sst file", opened.ToString());

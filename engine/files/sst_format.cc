@@ -299,6 +299,17 @@ std::optional<Footer> ReadFooter(std::string_view text, std::uint64_t file_bytes
                 .index = *index};
 }
 
+// Damage to the version alone does not make one: it also has a second magic number.
+std::optional<std::uint32_t> ExtendedFooterVersion(std::string_view text) {
+  constexpr std::string_view kExtendedMagic("\x3e\x00\x7a\x00", 4);
+  if (text.size() != kFooterBytes || !text.substr(1).starts_with(kExtendedMagic)) return {};
+  std::uint32_t version = 0;
+  std::uint64_t magic = 0;
+  std::memcpy(&magic, &text[kFooterBytes - sizeof magic], sizeof magic);
+  std::memcpy(&version, &text[kFooterBytes - sizeof magic - sizeof version], sizeof version);
+  return magic == kMagic && version > kFormatVersion ? std::optional(version) : std::nullopt;
+}
+
 std::optional<std::uint64_t> PropertiesEndAt(const Footer& footer) {
   constexpr std::size_t kDistance = kPropertiesEnd.size() + sizeof(std::uint32_t);
   // The footer of format version 6 has an empty handle in this place.

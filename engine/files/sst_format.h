@@ -91,6 +91,8 @@ struct Footer {
   BlockHandle index;  // behind the data blocks
 };
 std::optional<Footer> ReadFooter(std::string_view text, std::uint64_t file_bytes);
+// The format version, if `text` is a footer of version 6 or later.
+std::optional<std::uint32_t> ExtendedFooterVersion(std::string_view text);
 
 // A properties block ends with one restart point at 0, its count and "not compressed". RocksDB
 // parses that before it verifies the checksum, and fails an assertion on some other values.

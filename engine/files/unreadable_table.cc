@@ -63,16 +63,31 @@ bool HasValidPropertiesEnd(const std::string& name, const sst::Footer& footer) {
   return !file || std::ranges::equal(text, sst::kPropertiesEnd);
 }
 
+struct FooterText {
+  std::array<char, sst::kFooterBytes> bytes{};
+  std::uint64_t begin = 0;
+  std::string_view text() const { return {bytes.data(), bytes.size()}; }
+};
+
+std::optional<FooterText> ReadFooterText(const std::string& name) {
+  FooterText footer;
+  std::ifstream file(name, std::ios::binary);
+  file.seekg(-std::ssize(footer.bytes), std::ios::end);
+  footer.begin = static_cast<std::uint64_t>(file.tellg());
+  file.read(footer.bytes.data(), std::ssize(footer.bytes));
+  return file ? std::optional(footer) : std::nullopt;
+}
+
 }  // namespace
 
 std::optional<sst::Footer> FooterOf(const std::string& name) {
-  std::array<char, sst::kFooterBytes> text{};
-  std::ifstream file(name, std::ios::binary);
-  file.seekg(-std::ssize(text), std::ios::end);
-  const std::streamoff begin = file.tellg();
-  file.read(text.data(), std::ssize(text));
-  if (!file) return std::nullopt;
-  return sst::ReadFooter({text.data(), text.size()}, static_cast<std::uint64_t>(begin));
+  const std::optional<FooterText> footer = ReadFooterText(name);
+  return footer ? sst::ReadFooter(footer->text(), footer->begin) : std::nullopt;
+}
+
+std::optional<std::uint32_t> ExtendedFooterVersionOf(const std::string& name) {
+  const std::optional<FooterText> footer = ReadFooterText(name);
+  return footer ? sst::ExtendedFooterVersion(footer->text()) : std::nullopt;
 }
 
 rocksdb::Status OpenTable(const std::string& name, rocksdb::SstFileReader& reader,

@@ -20,6 +20,8 @@ namespace gneiss::engine {
 
 // The footer of a file; nothing when that cannot be one.
 std::optional<sst::Footer> FooterOf(const std::string& name);
+// The format_version of an SST that has the footer of version 6 and later. We write none.
+std::optional<std::uint32_t> ExtendedFooterVersionOf(const std::string& name);
 
 // Opens a file by itself. RocksDB would believe a damaged footer, and ask for more memory than
 // there is, or read without looking at checksums. The latter is better than nothing for a repair.

@@ -14,6 +14,7 @@
 
 #include "engine/base/rocks_status.h"
 #include "engine/base/sync_directory.h"
+#include "engine/database/foreign_changes.h"
 #include "engine/files/device_file.h"
 #include "engine/repair/metadata_salvage.h"
 #include "engine/repair/store_salvage.h"
@@ -128,8 +129,13 @@ Result<RepairReport> RepairThroughCache(const RepairOptions& options) {
   }
   const std::filesystem::path work = WorkplaceOf(options.store);
   GNEISS_RETURN_IF_ERROR(ClearWorkplace(options.store, work));
-  if (!options.dry_run)
+  GNEISS_RETURN_IF_ERROR(CheckTableFormats(options.store));
+  if (options.dry_run) {
+    GNEISS_RETURN_IF_ERROR(CheckNoRepairDbToUndo(options.store));
+  } else {
+    GNEISS_RETURN_IF_ERROR(UndoRepairDb(options.store));
     GNEISS_RETURN_IF_ERROR(ReplayJournal(options.store, *rocksdb::FileSystem::Default()));
+  }
   RepairReport report;
   const Status repaired = options.store.filename() == format::kMetadataDirectory
                               ? Repair<MetadataSalvage>(options, work, report)

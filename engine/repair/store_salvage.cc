@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "engine/base/rocks_status.h"
+#include "engine/database/foreign_changes.h"
 #include "engine/files/unreadable_table.h"
 #include "engine/format/format.h"
 #include "engine/repair/cut_manifest.h"
@@ -248,7 +249,9 @@ bool StoreSalvage::Opens() {
   std::vector<std::string> names;
   rocksdb::Status opened = rocksdb::DB::ListColumnFamilies(QuietOptions(), source_, &names);
   std::vector<rocksdb::ColumnFamilyDescriptor> descriptors;
-  for (const std::string& name : names) descriptors.emplace_back(name, table_options_);
+  rocksdb::ColumnFamilyOptions options = table_options_;
+  options.num_levels = kLevelsOfAnyDatabase;
+  for (const std::string& name : names) descriptors.emplace_back(name, options);
   if (opened.ok()) {
     opened = rocksdb::DB::OpenForReadOnly(QuietOptions(), source_, descriptors, &handles, &db);
   }

@@ -134,6 +134,7 @@ rocksdb::Status ReadThrough(rocksdb::SstFileReader& reader,
 }
 
 rocksdb::Status CheckFooter(const std::filesystem::path& file) {
+  if (ExtendedFooterVersionOf(file)) return rocksdb::Status::OK();  // RocksDB verifies its checksum
   const std::optional<sst::Footer> footer = FooterOf(file);
   return footer && footer->is_canonical ? rocksdb::Status::OK()
                                         : rocksdb::Status::Corruption("the footer is damaged");

@@ -12,6 +12,7 @@
 #include <system_error>
 #include <utility>
 
+#include "engine/database/foreign_changes.h"
 #include "engine/files/store_directories.h"
 #include "engine/files/synced_sizes.h"
 #include "engine/format/format.h"
@@ -72,6 +73,7 @@ Status CopySegments(const fs::path& from, const fs::path& to, FileTransfer& tran
 }
 
 Status CopyDatabase(const fs::path& from, const fs::path& to, FileTransfer& transfer) {
+  GNEISS_RETURN_IF_ERROR(CheckNoRepairDbToUndo(from));
   std::error_code error;
   fs::create_directory(to, error);
   if (error) return Fail(Errc::kStorage, "create " + to.string() + ": " + error.message());

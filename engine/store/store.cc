@@ -27,6 +27,7 @@ constexpr std::uint64_t kIdleMemtableBytesMax = std::uint64_t{16} << 20;
 // Corruption that RocksDB reports in intact files may be the format of a newer version, whose store
 // is not to be touched.
 Errc CodeOfFailedOpen(const Error& error, const std::filesystem::path& path) {
+  if (error.code == Errc::kUnsupportedVersion) return error.code;
   const Result<LogCheck> logs = CheckLogFiles(path);
   if (error.code != Errc::kCorrupt || !logs) return Errc::kStorage;
   const bool is_ours = logs->has_synced_sizes || !logs->ToStatus(path) ||

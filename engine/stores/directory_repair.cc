@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <glog/logging.h>
 #include <sys/file.h>
+#include <tuple>
 
 #include <algorithm>
 
@@ -11,6 +12,7 @@
 #include "engine/api/quorum_store.h"
 #include "engine/base/descriptor.h"
 #include "engine/base/rocks_status.h"
+#include "engine/database/foreign_changes.h"
 #include "engine/files/current_file.h"
 #include "engine/files/small_files.h"
 #include "engine/files/store_directories.h"
@@ -54,7 +56,8 @@ Status RepairMetadata(const fs::path& metadata, bool is_cache) {
                  << "\" damaged_kept_at=" << repaired->damaged_kept_at.string();
     return {};
   }
-  if (!is_cache) return std::unexpected(repaired.error());
+  if (!is_cache || repaired.error().code == Errc::kUnsupportedVersion)
+    return std::unexpected(repaired.error());
   GNEISS_ASSIGN_OR_RETURN(const fs::path aside, SetStoreAside(metadata));
   LOG(ERROR) << "the metadata is fetched again from the controllers cause=\""
              << salvage.DamageText() << "\" damaged_kept_at=" << aside.string();
@@ -71,6 +74,9 @@ Status RepairDataDirectories(const std::vector<fs::path>& directories, MetadataO
     if (!lock.ok() || ::flock(lock.get(), LOCK_EX | LOCK_NB) != 0 || HasNewerFormat(directory))
       continue;
     const fs::path metadata = directory / format::kMetadataDirectory;
+    // Before they are checked for missing files. Opening them reports a failure.
+    for (const fs::path& database : {metadata, directory / kQuorumDirectory})
+      std::ignore = UndoRepairDb(database);
     if (HoldsDatabase(metadata) || HoldsDatabase(directory / kQuorumDirectory) ||
         std::ranges::any_of(ListStores(directory), HoldsDatabase))
       ClearDamagedFiles(directory);

@@ -71,6 +71,8 @@ Result<std::shared_ptr<Store>> OpenOrRepair(StoreOptions options) {
   LOG(ERROR) << "a store is repaired before it is served path=" << options.path.string()
              << " cause=\"" << opened.error().detail << "\"";
   const Result<RepairReport> report = RepairStore({.store = options.path, .is_automatic = true});
+  if (!report && report.error().code == Errc::kUnsupportedVersion)
+    return std::unexpected(report.error());
   if (!report) {
     return Fail(Errc::kCorrupt,
                 opened.error().detail + "; the repair has failed: " + report.error().detail,
@@ -179,6 +181,7 @@ void StoreSet::OpenSlots(const std::vector<std::unique_ptr<StoreSlot>>& slots,
     } else {
       slot.is_lost =
           options_.is_in_cluster && !slot.lacks_room && opened.error().code == Errc::kCorrupt;
+      slot.needs_newer_version = opened.error().code == Errc::kUnsupportedVersion;
       slot.cause = std::move(opened.error().detail);
     }
   });
@@ -233,6 +236,7 @@ StoreSet::StoreSlot& StoreSet::SlotOf(const format::Placement& id) {
     std::error_code error;
     const std::filesystem::directory_iterator listed(missing->path, error);
     missing->is_lost = !error || error == std::errc::no_such_file_or_directory;
+    if (!missing->is_lost) missing->cause = "it cannot be listed: " + error.message();
   }
   return *slots_.emplace_back(std::move(missing));
 }
@@ -346,6 +350,9 @@ void StoreSet::ReportOffline() const {
     if (slot->store != nullptr || slot->is_forgotten()) continue;
     const char* remedy = "stop the broker, restore the directory or run gneiss repair";
     if (slot->lacks_room) remedy = "free disk space, then restart the broker";
+    if (slot->needs_newer_version) remedy = "see the cause; a repair does not help";
+    if (slot->cause.contains("Permission denied"))
+      remedy = "give the store and its files to the broker's user, then restart the broker";
     if (slot->is_lost && options_.is_in_cluster) {
       remedy =
           "partitions that another broker leads are fetched again; for the others restore the "

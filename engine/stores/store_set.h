@@ -142,8 +142,9 @@ class StoreSet {
     std::shared_ptr<Store> store;  // null: offline
     std::string cause;             // why
     bool lacks_room = false;       // the cause is a full disk
-    std::size_t partitions = 0;    // that are placed here, with a family or without one yet
-    bool is_lost = false;          // see IsLost
+    bool needs_newer_version = false;
+    std::size_t partitions = 0;  // that are placed here, with a family or without one yet
+    bool is_lost = false;        // see IsLost
 
     // Nothing is left of it to report or to wait for.
     bool is_forgotten() const { return is_lost && partitions == 0; }

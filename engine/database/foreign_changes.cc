@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "engine/database/foreign_changes.h"
+
+#include <glog/logging.h>
+#include <rocksdb/version.h>
+#include <cstdint>
+
+#include <algorithm>
+#include <string>
+#include <system_error>
+
+#include "engine/base/rocks_status.h"
+#include "engine/base/rocksdb_releases.h"
+#include "engine/base/sync_directory.h"
+#include "engine/files/manifest_scan.h"
+#include "engine/files/numbered_files.h"
+#include "engine/files/synced_sizes.h"
+#include "engine/files/unreadable_table.h"
+
+namespace gneiss::engine {
+namespace {
+
+namespace fs = std::filesystem;
+
+// The WAL files and MANIFESTs that RepairDB has moved to lost/.
+struct ArchivedLogs {
+  std::vector<fs::path> wals, manifests;
+  bool may_be_older = false;  // than our last open
+};
+
+// None after any open for writing, since that leaves a WAL file which is not in lost/. What an
+// earlier repair has left there is older than the files in SYNCED.
+ArchivedLogs ArchivedByRepairDb(const fs::path& database) {
+  const fs::path lost = database / "lost";
+  ArchivedLogs logs{.wals = NumberedFiles(lost, ".log"), .manifests = ManifestsOf(lost)};
+  if (logs.wals.empty()) return {};
+  std::error_code error;
+  const std::vector<fs::path> present = NumberedFiles(database, ".log", error);
+  const auto is_archived = [&](const fs::path& wal) {
+    std::error_code missing;
+    return fs::equivalent(wal, lost / wal.filename(), missing);
+  };
+  if (error || !std::ranges::all_of(present, is_archived)) return {};
+  std::uint64_t oldest_wal = UINT64_MAX, manifest = 0;
+  for (const auto& [name, entry] : SyncedSizes::Read(database)) {
+    if (name.ends_with(".log")) oldest_wal = std::min(oldest_wal, FileNumberOf(name));
+    if (name.starts_with("MANIFEST-")) manifest = FileNumberOf(name);
+  }
+  logs.may_be_older = oldest_wal == UINT64_MAX;
+  if (logs.may_be_older) return logs;
+  const auto number = [](const fs::path& file) { return FileNumberOf(file.filename()); };
+  std::erase_if(logs.wals, [&](const fs::path& one) { return number(one) < oldest_wal; });
+  std::erase_if(logs.manifests, [&](const fs::path& one) { return number(one) < manifest; });
+  return logs;
+}
+
+Status RemoveAll(const std::vector<fs::path>& paths) {
+  for (const fs::path& path : paths) {
+    std::error_code error;
+    fs::remove_all(path, error);
+    if (error) return FromSystem(error, "remove " + path.string());
+  }
+  return {};
+}
+
+Status LinkInto(const fs::path& directory, const std::vector<fs::path>& files) {
+  for (const fs::path& file : files) {
+    std::error_code error;
+    fs::create_hard_link(file, directory / file.filename(), error);
+    if (error && error != std::errc::file_exists) return FromSystem(error, "link " + file.string());
+  }
+  return {};
+}
+
+Status RestoreArchived(const fs::path& database, const ArchivedLogs& logs) {
+  const fs::path lost = database / "lost";
+  if (logs.wals.empty()) return {};
+  if (logs.may_be_older) {
+    return Fail(Errc::kStorage,
+                "RocksDB's repair has moved records to " + lost.string() +
+                    ". If no broker has run since, delete CURRENT and MANIFEST-* beside it, and "
+                    "move its files back; otherwise move the directory away");
+  }
+  LOG(WARNING) << "undoing RocksDB's repair, which drops records; use gneiss repair path="
+               << database.string();
+  // The WAL first, so that the directory never looks empty.
+  GNEISS_RETURN_IF_ERROR(LinkInto(database, logs.wals));
+  GNEISS_RETURN_IF_ERROR(RemoveAll(ManifestsOf(database)));
+  GNEISS_RETURN_IF_ERROR(RemoveAll({database / "CURRENT"}));  // RestoreCurrent writes it
+  if (logs.manifests.size() == 1) GNEISS_RETURN_IF_ERROR(LinkInto(database, logs.manifests));
+  GNEISS_RETURN_IF_ERROR(LinkInto(database, NumberedFiles(lost, ".sst")));
+  GNEISS_RETURN_IF_ERROR(SyncDirectory(database));
+  // The rest only frees space. Once a WAL file is gone from lost/, nothing is restored again.
+  std::error_code not_empty;
+  if (RemoveAll(logs.wals) && SyncDirectory(lost) && RemoveAll(logs.manifests))
+    fs::remove(lost, not_empty);
+  return {};
+}
+
+rocksdb::Status MoveToLevel(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family, int last) {
+  rocksdb::ColumnFamilyMetaData listing;
+  db.GetColumnFamilyMetaData(family, &listing);
+  const auto is_too_deep = [last](const rocksdb::LevelMetaData& level) {
+    return level.level > last && !level.files.empty();
+  };
+  if (std::ranges::none_of(listing.levels, is_too_deep)) return rocksdb::Status::OK();
+  rocksdb::CompactRangeOptions options;
+  options.change_level = true;
+  options.target_level = last;
+  options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kSkip;
+  return db.CompactRange(options, family, nullptr, nullptr);
+}
+
+}  // namespace
+
+Status CheckTableFormats(const fs::path& database) {
+  for (const fs::path& table : NumberedFiles(database, ".sst")) {
+    const std::uint32_t version = ExtendedFooterVersionOf(table).value_or(0);
+    if (version <= kTableFormatMax) continue;
+    return Fail(Errc::kUnsupportedVersion,
+                "a newer RocksDB has written " + table.string() + " with format_version " +
+                    std::to_string(version) + ", which RocksDB " +
+                    rocksdb::GetRocksVersionAsString() +
+                    " cannot read. Nothing is lost: stop the broker, and as "
+                    "docs/inspecting-data.md describes, rewrite the SSTs of " +
+                    database.string());
+  }
+  return {};
+}
+
+Status CheckNoRepairDbToUndo(const fs::path& database) {
+  if (ArchivedByRepairDb(database).wals.empty()) return {};
+  return Fail(Errc::kStorage, "RocksDB's repair has moved records of " + database.string() +
+                                  " to lost/: start the broker once, which undoes that");
+}
+
+// The SSTs that RepairDB has made of the WAL are not in the old MANIFEST, so RocksDB deletes them.
+// Without exactly one old MANIFEST the database is left with none, and so is salvaged.
+Status UndoRepairDb(const fs::path& database) {
+  if (ArchivedByRepairDb(database).wals.empty()) return {};
+  rocksdb::Env& env = *rocksdb::Env::Default();
+  rocksdb::FileLock* lock = nullptr;  // the repair may still be running
+  GNEISS_RETURN_IF_ERROR(
+      FromRocks(env.LockFile(database / "LOCK", &lock), "lock " + database.string()));
+  Status undone = RestoreArchived(database, ArchivedByRepairDb(database));
+  env.UnlockFile(lock).PermitUncheckedError();
+  return undone;
+}
+
+bool HasTooManyLevels(const rocksdb::Status& failed_open) {
+  return failed_open.IsInvalidArgument() && failed_open.ToString().contains("more levels than");
+}
+
+Status ReduceLevels(const fs::path& database, rocksdb::DBOptions options,
+                    const std::vector<rocksdb::ColumnFamilyDescriptor>& families,
+                    const std::shared_ptr<rocksdb::FileSystem>& files) {
+  LOG(WARNING) << "another program has moved SSTs to deeper levels; moving them back path="
+               << database.string();
+  const std::unique_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(files);
+  options.env = env.get();
+  options.listeners.clear();
+  std::vector<rocksdb::ColumnFamilyDescriptor> deeper = families;
+  for (rocksdb::ColumnFamilyDescriptor& family : deeper) {
+    family.options.num_levels = kLevelsOfAnyDatabase;
+    family.options.level_compaction_dynamic_level_bytes = false;
+    family.options.disable_auto_compactions = true;
+    family.options.compaction_filter_factory.reset();  // its rules are not loaded yet
+  }
+  std::vector<rocksdb::ColumnFamilyHandle*> handles;
+  rocksdb::DB* opened = nullptr;
+  rocksdb::Status status = rocksdb::DB::Open(options, database, deeper, &handles, &opened);
+  const std::unique_ptr<rocksdb::DB> db(opened);
+  for (std::size_t i = 0; i < handles.size(); ++i) {
+    if (status.ok()) status = MoveToLevel(*db, handles[i], families[i].options.num_levels - 1);
+    db->DestroyColumnFamilyHandle(handles[i]).PermitUncheckedError();
+  }
+  if (status.ok()) status = db->Close();
+  return FromRocks(status, "reduce the levels of " + database.string());
+}
+
+}  // namespace gneiss::engine
