@@ -3,6 +3,7 @@ add_subdirectory(container)
 
 target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/bucket_command.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/data_owner.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/flush_command.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/health_check.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/quorum_commands.cc

@@ -11,10 +11,12 @@
 #include "engine/files/store_directories.h"
 #include "engine/format/format.h"
 #include "engine/repair/repair.h"
+#include "engine/segment/segment_journal.h"
 #include "engine/snapshot/directory_copy.h"
 #include "engine/stores/data_directory.h"
 #include "server/broker/data_at_start.h"
 #include "server/cluster/member/clean_stop.h"
+#include "server/commands/data_owner.h"
 
 namespace gneiss::server {
 namespace {
@@ -77,6 +79,7 @@ Status RepairStores(const BrokerConfig& config, const std::string& store, bool d
                                        " is not a data directory: it has no file " +
                                        engine::format::kFormatFile + ".");
     }
+    if (!dry_run) GNEISS_RETURN_IF_ERROR(BecomeOwnerOf(directory));
     GNEISS_ASSIGN_OR_RETURN(const auto claim, engine::DataDirectory::Claim(directory));
     for (const auto& path : engine::ListStores(directory)) {
       if (!store.empty() && path.filename() != store) continue;
@@ -86,6 +89,10 @@ Status RepairStores(const BrokerConfig& config, const std::string& store, bool d
       if (!dry_run && (!report || report->damaged)) TakeCleanStop({&directory, 1});
       if (!report) return std::unexpected(report.error());
       Print(path.string(), *report, dry_run, out);
+      if (!report->lost.empty() && engine::HasJournal(path)) {
+        out << "store=" << path.string()
+            << " note=\"the journal may have these records: start the broker once\"\n";
+      }
     }
   }
   if (!found) {
