@@ -52,6 +52,7 @@ SUITES = [
     "crash",
     "damage",
     "copies",
+    "rocksdb-tools",
     "file-systems",
     "cluster",
     "controller",
@@ -74,6 +75,7 @@ STARTS_ITS_OWN_BROKER = {
     "containers",
     "controller",
     "copies",
+    "rocksdb-tools",
     "crash",
     "damage",
     "differential",
@@ -100,6 +102,7 @@ STARTS_ITS_OWN_BROKER = {
 NEEDS_GNEISS = {
     "containers",
     "copies",
+    "rocksdb-tools",
     "damage",
     "events",
     "events-oracle",

@@ -188,6 +188,20 @@ class Model:
         seen = wait_until(lambda: read(self._call, "due", committed=True), "a delivery", SECONDS)
         assert {one[1:] for one in seen} == {(key, b"moved")}, f"{seen} were delivered"
 
+    def check_retention_and_compaction(self) -> None:
+        """Ends the model. REQUIRES: no transaction is open."""
+        configs = [{"Name": "retention.ms", "Value": "1"}]
+        for topic in ("events", "quiet"):
+            resource = {"ResourceType": 2, "ResourceName": topic, "Configs": configs}
+            self._call("IncrementalAlterConfigs", 1, Resources=[resource])
+
+        def have_expired() -> bool:
+            starts = {one: list_offset(self._call, one, -2) for one in ("events", "quiet")}
+            return all(start == self._ends[topic] for topic, start in starts.items())
+
+        wait_until(have_expired, "retention", SECONDS, 0.1)
+        wait_until(self._have_tombstones_expired, "log compaction", SECONDS, 0.1)
+
     def log_ends(self) -> dict[str, int]:
         return dict(self._ends)
 
