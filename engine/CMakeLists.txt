@@ -45,7 +45,8 @@ gneiss_library(gneiss_engine_cold COLD
     base/sync_directory.cc cleaner/cleanable_range.cc cleaner/cleaner_pool.cc cleaner/log_cleaner.cc
     cleaner/throttle.cc clone/partition_cloner.cc database/database.cc database/file_cut.cc
     database/flush_gate.cc database/full_disk.cc database/left_files.cc database/log_check.cc
-    database/foreign_changes.cc database/merge_failures.cc files/current_file.cc
+    database/merge_failures.cc database/reduce_levels.cc files/current_file.cc
+    files/foreign_changes.cc
     files/failed_sync.cc files/keep_damaged.cc files/manifest_scan.cc files/small_files.cc
     files/store_directories.cc files/synced_sizes.cc format/damage_format.cc
     files/unreadable_table.cc files/wal_scan.cc format/metadata_format.cc
@@ -230,7 +231,7 @@ gneiss_test(engine_fault_injection_test
 gneiss_long_test(engine_fault_injection_test 60)
 gneiss_test(engine_damage_test
   SOURCES
-    database/foreign_changes_test.cc
+    repair/foreign_changes_test.cc
     database/left_files_test.cc database/unreadable_pages_test.cc housekeeping/damaged_files_test.cc
     segment/damaged_segments_test.cc
   DEPS gneiss_engine_testing)

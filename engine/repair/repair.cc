@@ -14,8 +14,8 @@
 
 #include "engine/base/rocks_status.h"
 #include "engine/base/sync_directory.h"
-#include "engine/database/foreign_changes.h"
 #include "engine/files/device_file.h"
+#include "engine/files/foreign_changes.h"
 #include "engine/repair/metadata_salvage.h"
 #include "engine/repair/store_salvage.h"
 #include "engine/segment/segment_journal.h"
@@ -165,6 +165,7 @@ Result<RepairReport> RepairStore(const RepairOptions& options) {
     }
   }
   report.intact_in_cache = std::move(differing);
+  report.has_journal = HasJournal(options.store);
   return report;
 }
 

@@ -35,7 +35,8 @@ struct LostRange {
 struct RepairReport {
   // Files that differ on the device from their cached pages, from which they are rewritten.
   std::vector<std::filesystem::path> intact_in_cache;
-  bool damaged = false;  // otherwise nothing was done, and nothing below is set
+  bool damaged = false;      // otherwise nothing was done, and nothing below is set
+  bool has_journal = false;  // which a dry run does not replay
   std::vector<DamagedFile> files;
   std::vector<LostRange> lost;
   std::vector<std::string> unowned;  // families whose owner is not known; they are kept, offline

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "engine/base/rocks_status.h"
-#include "engine/database/foreign_changes.h"
+#include "engine/database/reduce_levels.h"
 #include "engine/files/unreadable_table.h"
 #include "engine/format/format.h"
 #include "engine/repair/cut_manifest.h"

@@ -12,7 +12,7 @@
 #include <system_error>
 #include <utility>
 
-#include "engine/database/foreign_changes.h"
+#include "engine/files/foreign_changes.h"
 #include "engine/files/store_directories.h"
 #include "engine/files/synced_sizes.h"
 #include "engine/format/format.h"

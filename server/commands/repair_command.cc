@@ -11,7 +11,6 @@
 #include "engine/files/store_directories.h"
 #include "engine/format/format.h"
 #include "engine/repair/repair.h"
-#include "engine/segment/segment_journal.h"
 #include "engine/snapshot/directory_copy.h"
 #include "engine/stores/data_directory.h"
 #include "server/broker/data_at_start.h"
@@ -89,7 +88,7 @@ Status RepairStores(const BrokerConfig& config, const std::string& store, bool d
       if (!dry_run && (!report || report->damaged)) TakeCleanStop({&directory, 1});
       if (!report) return std::unexpected(report.error());
       Print(path.string(), *report, dry_run, out);
-      if (!report->lost.empty() && engine::HasJournal(path)) {
+      if (!report->lost.empty() && report->has_journal) {
         out << "store=" << path.string()
             << " note=\"the journal may have these records: start the broker once\"\n";
       }

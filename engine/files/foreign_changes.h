@@ -1,21 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <rocksdb/db.h>
-#include <rocksdb/file_system.h>
-
 #include <filesystem>
-#include <memory>
-#include <vector>
 
 #include "protocol/base/result.h"
 
 // What RocksDB's tools and bindings do to a database that they open for writing with their own
 // options (docs/inspecting-data.md). REQUIRES, for all: the database is not open.
 namespace gneiss::engine {
-
-// More than any default. A database opens with this `num_levels` wherever its files are.
-inline constexpr int kLevelsOfAnyDatabase = 32;
 
 // Fails with kUnsupportedVersion if an SST is too new for our RocksDB. It would count as damaged,
 // and a repair would drop it. Reads the footers of all.
@@ -27,11 +19,5 @@ Status CheckTableFormats(const std::filesystem::path& database);
 Status UndoRepairDb(const std::filesystem::path& database);
 // For those who only read it: they would miss records.
 Status CheckNoRepairDbToUndo(const std::filesystem::path& database);
-
-bool HasTooManyLevels(const rocksdb::Status& failed_open);
-// Moves the files that are beyond a column family's `num_levels` to its last level.
-Status ReduceLevels(const std::filesystem::path& database, rocksdb::DBOptions options,
-                    const std::vector<rocksdb::ColumnFamilyDescriptor>& families,
-                    const std::shared_ptr<rocksdb::FileSystem>& files);
 
 }  // namespace gneiss::engine

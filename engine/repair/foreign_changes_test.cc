@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "engine/database/foreign_changes.h"
+#include "engine/files/foreign_changes.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
