@@ -184,7 +184,8 @@ def undo_replaced(scene: Scene) -> Copy:
     backup.run(first.bootstrap, "take-back")
     names = renamed(topic for topic in TOPICS if topic != "due")
     for topic in names:  # an empty log replaces nothing
-        RawProducer(first.call).send(topic, record("own", at=FAR))
+        at = FAR if "gneiss.delay.target" in TOPICS[topic] else None
+        RawProducer(first.call).send(topic, record("own", at=at))
     backup.run(first.bootstrap, "now")
     for topic, name in names.items():
         backup.run(first.bootstrap, "undo", topic, "--replaced", f"--as={name}")
