@@ -93,9 +93,9 @@ def java() -> list[str]:
 
 def rewrite_tables(format_version: str, database: str) -> None:
     if format_version == "6":
-        run(python(), ROOT / "docs/examples/rewrite_tables.py", database)
+        run(python(), ROOT / "docs/examples/rocksdb/rewrite_tables.py", database)
     else:
-        run(*java(), ROOT / "docs/examples/RewriteTables.java", database)
+        run(*java(), ROOT / "docs/examples/rocksdb/RewriteTables.java", database)
 
 
 def run_ldb(tool: str, arguments: str, database: pathlib.Path) -> None:
