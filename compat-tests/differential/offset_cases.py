@@ -54,7 +54,6 @@ def every_version(talk):
             version,
             {"orders": [0]},
         )
-        fetch(talk, f"fetch from no group by version {version}", "", version, {"orders": [0]})
 
 
 def simple_groups(talk):
@@ -82,7 +81,6 @@ def simple_groups(talk):
             MemberId="stranger",
             GenerationIdOrMemberEpoch=1,
         )
-    commit(talk, "commit to no group", "", 1)
     describe(talk, "describe", "simple")
     describe_consumer(talk, "describe as a consumer group", "simple")
     fetch(talk, "fetch all", "simple")
@@ -140,6 +138,10 @@ def odd_commits(talk):
 
 
 def several_groups(talk):
+    """Cases run at once, so no other may store or read offsets of the group with the empty id."""
+    for version in wire.versions("OffsetFetch"):
+        fetch(talk, f"fetch from no group by version {version}", "", version, {"orders": [0]})
+    commit(talk, "commit to no group", "", 1)
     for group in ("one", "two"):
         commit(talk, f"commit to {group}", group, 5)
     asked = [
