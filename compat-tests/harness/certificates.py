@@ -17,6 +17,14 @@ def openssl(*arguments: str, data: bytes = b"") -> bytes:
     ).stdout
 
 
+def validity(days: int) -> list[str]:
+    """OpenSSL 3.4 has replaced a negative number of days by dates."""
+    version = tuple(map(int, openssl("version").split()[1].split(b".")[:2]))
+    if days < 0 and version >= (3, 4):
+        return ["-not_before", "20200101000000Z", "-not_after", "20200102000000Z"]
+    return ["-days", str(days)]
+
+
 def keytool(command: str, store: pathlib.Path, *arguments: str) -> None:
     common = ["-keystore", str(store), "-storepass", PASSWORD, "-noprompt"]
     environment = os.environ | {"LC_ALL": "C.UTF-8"}
@@ -89,8 +97,7 @@ class Authority:
             "-CAkey",
             str(self.folder / f"{self.name}.key"),
             "-CAcreateserial",
-            "-days",
-            str(days),
+            *validity(days),
             "-extfile",
             str(extensions),
             "-out",

@@ -51,7 +51,8 @@ FileMapping::~FileMapping() {
 Status FileMapping::Load(std::size_t at, std::size_t bytes) const {
   const std::span<std::byte> pages = PagesOf(Slice(at, bytes));
   NoteMappedRead(bytes);
-  while (::madvise(pages.data(), pages.size(), MADV_POPULATE_READ) != 0) {
+  constexpr int kPopulateRead = 22;  // MADV_POPULATE_READ, which older headers lack
+  while (::madvise(pages.data(), pages.size(), kPopulateRead) != 0) {
     if (errno == EINTR || errno == EAGAIN) continue;
     if (errno == EINVAL) return {};  // a kernel before 5.14: touched as any other mapping
     return Fail(Errc::kStorage, "read: " + LastError());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "protocol/base/process_memory.h"
 
+#include <dlfcn.h>
 #include <fcntl.h>
 #include <malloc.h>
 #include <sys/resource.h>
@@ -67,6 +68,18 @@ std::size_t PrivateBytes() {
 std::size_t AvailableMemory(const fs::path& root) {
   return std::min({OfMachine(), LimitOfContainer(root), LimitOfProcess(RLIMIT_DATA),
                    LimitOfProcess(RLIMIT_RSS)});
+}
+
+std::size_t FreeHeapBytes() {
+#if __GLIBC_PREREQ(2, 33)
+  return ::mallinfo2().fordblks;
+#else
+  // The program may run with a newer glibc than it was built for.
+  using MallInfo2 = std::array<std::size_t, 10>;
+  constexpr std::size_t kFordblks = 8;
+  static const auto newer = reinterpret_cast<MallInfo2 (*)()>(::dlsym(RTLD_DEFAULT, "mallinfo2"));
+  return newer != nullptr ? newer()[kFordblks] : static_cast<unsigned>(::mallinfo().fordblks);
+#endif
 }
 
 ProcessMemory::ProcessMemory(Options options)

@@ -16,6 +16,9 @@ namespace gneiss {
 // system.
 std::size_t AvailableMemory(const std::filesystem::path& root = "/");
 
+// What malloc has that is not in use. With glibc before 2.33 it wraps around at 4 GiB.
+std::size_t FreeHeapBytes();
+
 // ProcessMemory says how far the process is from the limit at which it is killed.
 //
 // Budgets cannot know that: partitions, connections, groups and what malloc keeps take their part

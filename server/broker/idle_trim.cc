@@ -8,15 +8,16 @@
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "protocol/base/process_memory.h"
 #include "server/base/limits.h"
 
 namespace gneiss::server {
 
-bool FreedMemory::HasGrown() const { return ::mallinfo2().fordblks > left_ + kWorthwhileBytes; }
+bool FreedMemory::HasGrown() const { return FreeHeapBytes() > left_ + kWorthwhileBytes; }
 
 void FreedMemory::GiveBack() {
   ::malloc_trim(0);
-  left_ = ::mallinfo2().fordblks;  // still counts what was given back
+  left_ = FreeHeapBytes();  // still counts what was given back
 }
 
 IdleTrim::IdleTrim(asio::io_context& loop, LiveTasks& tasks, WorkQueue& queue)

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include <gtest/gtest.h>
-#include <malloc.h>
+#include "protocol/base/process_memory.h"
 
 namespace gneiss::server {
 namespace {
@@ -21,9 +21,9 @@ TEST(FreedMemoryTest, MuchOfItIsWorthGivingBackOnce) {
   for (std::size_t bytes = 0; bytes < 2 * FreedMemory::kWorthwhileBytes; bytes += kPiece) {
     pieces.push_back(std::make_unique<char[]>(kPiece));
   }
-  if (::mallinfo2().uordblks < FreedMemory::kWorthwhileBytes) GTEST_SKIP() << "another malloc";
   const auto last = std::make_unique<char[]>(kPiece);  // or all goes back at once
   pieces.clear();
+  if (FreeHeapBytes() == 0) GTEST_SKIP() << "another malloc";
   EXPECT_TRUE(freed.HasGrown());
   freed.GiveBack();
   EXPECT_FALSE(freed.HasGrown());

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include <glog/logging.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "protocol/base/json_string.h"
@@ -55,7 +56,7 @@ std::string UtcTimeText() {
 void WriteJsonLine(std::string_view level, std::string_view source, std::string_view message) {
   std::string line = R"({"time":")" + UtcTimeText() + R"(","level":)";
   AppendJsonString(level, line);
-  line += R"(,"thread":)" + std::to_string(::gettid()) + R"(,"source":)";
+  line += R"(,"thread":)" + std::to_string(::syscall(SYS_gettid)) + R"(,"source":)";
   AppendJsonString(source, line);
   line += R"(,"message":)";
   AppendJsonString(PrintableText(message), line);

@@ -17,8 +17,11 @@ namespace gneiss::server {
 
 namespace asio = boost::asio;
 
+// SOMAXCONN, which is 128 in the headers of older systems. The kernel applies its own limit.
+inline constexpr int kListenBacklog = 4096;
+
 struct ListeningOptions {
-  int backlog = SOMAXCONN;
+  int backlog = kListenBacklog;
   std::optional<int> receive_buffer_bytes{};  // none: the kernel tunes it
   bool shares_port = false;                   // with sockets that let it (SetPortSharing)
   bool binds_only = false;                    // who connects is refused until Listen

@@ -11,6 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include <boost/asio/local/stream_protocol.hpp>
+#include "server/net/listening_sockets.h"
 
 namespace gneiss::server {
 namespace {
@@ -42,7 +43,7 @@ PortOffer::PortOffer(std::uint16_t port)
   for (int slot = 0; port != 0 && !is_open_ && slot < kOffersPerPortMax; ++slot) {
     const auto name = PortOfferName(port, slot);
     is_open_ = ::bind(socket_, name.data(), static_cast<socklen_t>(name.size())) == 0 &&
-               ::listen(socket_, SOMAXCONN) == 0;
+               ::listen(socket_, kListenBacklog) == 0;
   }
 }
 

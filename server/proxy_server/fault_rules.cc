@@ -112,7 +112,7 @@ std::string_view Fault::name() const { return kFaultActions[std::to_underlying(a
 
 Status FaultRules::Load(std::string_view json, Update update) {
   json = WithoutByteOrderMark(json);
-  boost::json::error_code error;
+  boost::system::error_code error;
   const boost::json::value parsed = boost::json::parse(json, error);
   if (error) return InvalidRule("the rules are not JSON: " + error.message());
   const boost::json::array values =

@@ -29,7 +29,7 @@ std::unexpected<Error> BadToken(std::string why) {
 }
 
 std::optional<json::object> ParseObject(std::string_view text) {
-  json::error_code error;
+  boost::system::error_code error;
   json::value value = json::parse(json::string_view(text.data(), text.size()), error);
   if (error || !value.is_object()) return std::nullopt;
   return std::move(value.get_object());

@@ -10,7 +10,7 @@ namespace gneiss::tools {
 namespace json = boost::json;
 
 json::value ParseJson(std::string_view text, std::string_view complaint) {
-  json::error_code error;
+  boost::system::error_code error;
   json::parse_options lenient;
   lenient.allow_invalid_utf8 = true;
   json::stream_parser parser({}, lenient);

@@ -115,7 +115,7 @@ Result<std::optional<std::int64_t>> QueryInteger(const HttpParameters& query,
 
 Result<boost::json::object> ParseBody(std::string_view body,
                                       std::initializer_list<std::string_view> fields) {
-  boost::json::error_code error;
+  boost::system::error_code error;
   boost::json::value parsed = boost::json::parse(body, error);
   if (error) return Fail(Errc::kInvalidArgument, "the body is not JSON: " + error.message());
   if (!parsed.is_object()) return Fail(Errc::kInvalidArgument, "the body must be a JSON object");

@@ -25,7 +25,7 @@ bool IsValidJson(std::string_view text, JsonExtent extent = JsonExtent::kWhole) 
   boost::json::parse_options options;
   options.max_depth = 128;
   boost::json::stream_parser parser({}, options);
-  boost::json::error_code error;
+  boost::system::error_code error;
   parser.write(text, error);
   if (!error && extent == JsonExtent::kWhole) parser.finish(error);
   return !error;

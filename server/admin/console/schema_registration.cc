@@ -15,7 +15,7 @@ namespace gneiss::server::console {
 namespace {
 
 Result<boost::json::object> ParseRegistryResponse(const HttpResponse& response) {
-  boost::json::error_code error;
+  boost::system::error_code error;
   boost::json::value json = boost::json::parse(response.body, error);
   if (!json.is_object()) return Fail(Errc::kCorrupt, "the registry's response is not an object");
   if (response.status == 200) return std::move(json.get_object());

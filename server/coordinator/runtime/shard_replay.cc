@@ -7,7 +7,6 @@
 #include <utility>
 
 #include <glog/logging.h>
-#include <malloc.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -33,7 +32,7 @@ bool FitsDataLimit(std::size_t more_bytes) {
   const std::size_t margin = std::max<std::size_t>(limit.rlim_cur / 25, 12 << 20);
   const std::size_t needed =
       pages * static_cast<std::size_t>(::sysconf(_SC_PAGE_SIZE)) + more_bytes + margin;
-  return needed < limit.rlim_cur || needed < limit.rlim_cur + ::mallinfo2().fordblks;
+  return needed < limit.rlim_cur || needed < limit.rlim_cur + FreeHeapBytes();
 }
 
 // The memory of one replay.

@@ -28,7 +28,7 @@ struct AccessToken {
 };
 
 Result<AccessToken> ParseTokenResponse(const std::string& body) {
-  boost::json::error_code ignored;  // invalid JSON yields null
+  boost::system::error_code ignored;  // invalid JSON yields null
   const boost::json::value response = boost::json::parse(body, ignored);
   const boost::json::object* const fields = response.if_object();
   const auto* const value = fields == nullptr ? nullptr : fields->if_contains("access_token");

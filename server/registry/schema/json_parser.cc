@@ -13,7 +13,7 @@ namespace {
 // A handler of Boost.JSON's parser. The values of unfinished arrays and objects wait on a stack.
 class JsonBuilder {
  public:
-  using Code = boost::json::error_code;
+  using Code = boost::system::error_code;
   using Text = boost::json::string_view;
 
   static constexpr std::size_t max_array_size = SIZE_MAX;
@@ -112,7 +112,7 @@ class JsonBuilder {
   std::size_t value_count_ = 0;
 };
 
-std::string DescribeJsonError(const boost::json::error_code& code, std::string_view parsed) {
+std::string DescribeJsonError(const boost::system::error_code& code, std::string_view parsed) {
   if (code == boost::json::error::too_deep) {
     return "the JSON is nested more than " + std::to_string(kJsonDepthMax) + " levels deep";
   }
@@ -132,7 +132,7 @@ Result<Json> ParseJson(std::string_view text, JsonSyntax syntax) {
   options.max_depth = kJsonDepthMax;
   options.allow_comments = syntax.comments;
   boost::json::basic_parser<JsonBuilder> parser(options);
-  boost::json::error_code code;
+  boost::system::error_code code;
   const std::size_t parsed = parser.write_some(false, text.data(), text.size(), code);
   if (!code && parsed < text.size() && !syntax.trailing_text) code = boost::json::error::extra_data;
   if (code) return Fail(Errc::kMalformed, DescribeJsonError(code, text.substr(0, parsed)));
