@@ -8,10 +8,11 @@ target_sources(gneiss_server PRIVATE
 
 # The part that clients need too: without Asio and the engine.
 gneiss_library(gneiss_common
-  SOURCES host_port.cc read_file.cc security_protocol.cc text.cc version.cc
+  SOURCES host_port.cc read_file.cc security_protocol.cc system_cas.cc text.cc version.cc
   DEPS gneiss_base)
 set_source_files_properties(version.cc
   PROPERTIES COMPILE_DEFINITIONS GNEISS_VERSION="${PROJECT_VERSION}")
 target_link_libraries(gneiss_server PUBLIC gneiss_common)
 
-gneiss_test(server_base_test SOURCES burst_log_test.cc DEPS gneiss_server)
+gneiss_test(server_base_test SOURCES burst_log_test.cc system_cas_test.cc
+  DEPS gneiss_server gneiss_engine_testing)

@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <optional>
 
+#include <openssl/err.h>
 #include <openssl/ssl.h>
 
+#include "server/base/system_cas.h"
 #include "server/base/text.h"
 #include "server/security/key_store.h"
 #include "server/security/tls_setup.h"
@@ -59,6 +61,8 @@ Status TlsSettingsReader::ReadTrust() {
                           StoreSetting("ssl.truststore.certificates", "ssl.truststore.location"));
   if (key.empty()) {
     SSL_CTX_set_default_verify_paths(ssl_);
+    const std::string more = CaFileBeyond(X509_get_default_cert_file());
+    if (!more.empty() && SSL_CTX_load_verify_file(ssl_, more.c_str()) != 1) ERR_clear_error();
     return {};
   }
   GNEISS_ASSIGN_OR_RETURN(const std::string bytes, StoreBytes(key));

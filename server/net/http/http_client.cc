@@ -20,6 +20,7 @@
 #include <boost/asio/ssl/stream.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "server/base/system_cas.h"
 #include "server/base/text.h"
 #include "server/base/version.h"
 #include "server/net/http/beast.h"
@@ -76,7 +77,11 @@ asio::awaitable<Result<Fetched>> Ask(HttpStream& stream, const HttpUrl& url,
 
 void Trust(asio::ssl::context& context, const std::vector<std::string>& certificates) {
   error_code ignored;
-  if (certificates.empty()) context.set_default_verify_paths(ignored);
+  if (certificates.empty()) {
+    context.set_default_verify_paths(ignored);
+    const std::string more = CaFileBeyond(::X509_get_default_cert_file());
+    if (!more.empty()) context.load_verify_file(more, ignored);
+  }
   X509_STORE* const store = ::SSL_CTX_get_cert_store(context.native_handle());
   ::X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);  // as in Java, any entry is an anchor
   for (const std::string& der : certificates) {

@@ -10,6 +10,7 @@
 
 #include "protocol/base/backoff.h"
 #include "server/base/shared_library.h"
+#include "server/base/system_cas.h"
 #include "server/remote/aws/s3_signature.h"
 
 namespace gneiss::server::remote {
@@ -175,7 +176,8 @@ Result<std::string> S3Client::CallEndpoint(const std::string& ca_file,
   curl.set(handle, CURLOPT_TIMEOUT, 2 * kS3ConnectSeconds);
   if (!headers.empty()) curl.set(handle, CURLOPT_HTTPHEADER, headers.data());
   if (!call.may_use_proxy) curl.set(handle, CURLOPT_PROXY, "");
-  if (!ca_file.empty()) curl.set(handle, CURLOPT_CAINFO, ca_file.c_str());
+  const std::string trusted = ca_file.empty() ? SystemCaFile() : ca_file;
+  if (!trusted.empty()) curl.set(handle, CURLOPT_CAINFO, trusted.c_str());
   if (std::string_view(call.method) != "GET")
     curl.set(handle, CURLOPT_POSTFIELDS, call.body.c_str());
   const CURLcode code = curl.perform(handle);
@@ -219,6 +221,8 @@ void S3Client::Configure(void* handle, const std::string& url, const Request& re
   if (!options_.ca_file.empty()) {
     set(handle, CURLOPT_CAINFO, options_.ca_file.c_str());
     set(handle, CURLOPT_CAPATH, nullptr);
+  } else if (const std::string trusted = SystemCaFile(); !trusted.empty()) {
+    set(handle, CURLOPT_CAINFO, trusted.c_str());
   }
   if (request.body == nullptr) return;
   set(handle, CURLOPT_UPLOAD, 1L);
