@@ -13,6 +13,9 @@ from collections.abc import Mapping
 # folder -> the folders and libraries that it may include
 Rows = dict[str, set[str]]
 
+ROCKSDB_VERSION = re.compile(r"\b(ROCKSDB_(MAJOR|MINOR|VERSION_\w+)|GNEISS_ROCKSDB_SINCE)\b")
+ROCKSDB_RELEASES = "engine/rocks/rocksdb_releases."
+
 # The house from roof to cellar: what the code of a folder may include. All of that has its row
 # further down, so there are no circles. Names are those of the same tree, if not written in full.
 # <library>: only folders that name it may include its headers.
@@ -250,12 +253,12 @@ FOLDERS = {
     "engine/verify": "cleaner log state",
     "engine/cleaner": "housekeeping log state database rocks format",
     "engine/housekeeping": "log database segment files rocks format <rocksdb>",
-    "engine/snapshot": "store metadata segment files format <rocksdb>",
+    "engine/snapshot": "store metadata segment files rocks format <rocksdb>",
     "engine/clone": "store database <rocksdb>",
     "engine/log": "store state database rocks format",
     "engine/quorum": "stores database files rocks format <rocksdb>",
     "engine/rebind": "stores store state metadata format <rocksdb>",
-    "engine/stores": "repair store metadata segment files rocks format",
+    "engine/stores": "repair store metadata segment files rocks format <rocksdb>",
     "engine/store": "set_aside repair state database segment files rocks format <rocksdb>",
     "engine/set_aside": "repair segment files <rocksdb>",
     "engine/repair": "state metadata database segment files rocks format <rocksdb>",
@@ -368,6 +371,8 @@ def check(root: pathlib.Path, folders: Mapping[str, str]) -> list[str]:
                 match = re.match(r'\s*#include\s+["<]([^">]+)[">]', line)
                 if match and (why := refusal(here, match.group(1), rows)):
                     bad.append(f"{here}:{number}: {match.group(1)}: {why}")
+                if ROCKSDB_VERSION.search(line) and not here.startswith(ROCKSDB_RELEASES):
+                    bad.append(f"{here}:{number}: only {ROCKSDB_RELEASES}h knows RocksDB's version")
     return bad
 
 

@@ -34,7 +34,7 @@ gneiss_library(gneiss_engine
     metadata/log_end_writer.cc rocks_engine.cc
     key_index/committed_scan.cc key_index/index_write.cc key_index/key_conditions.cc
     key_index/key_store.cc key_index/key_timers.cc log/partition_keys.cc state/key_tail.cc
-    key_index/key_entries.cc files/cached_reads.cc
+    key_index/key_entries.cc files/cached_reads.cc rocks/rocksdb_options_file.cc
   DEPS gneiss_records gneiss_base glog::glog RocksDB::rocksdb-shared zstd::zstd)
 target_sources(gneiss_engine INTERFACE
   $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:$<TARGET_OBJECTS:gneiss_rocksdb_crc32c>>)
@@ -64,15 +64,16 @@ gneiss_library(gneiss_engine_cold COLD
     repair/cut_manifest.cc repair/metadata_salvage.cc
     repair/repair.cc repair/store_salvage.cc repair/store_salvage_report.cc
     repair/store_salvage_segments.cc repair/table_scan.cc repair/wal_cuts.cc rocks/rocks_logger.cc
+    rocks/options_text.cc rocks/rocksdb_releases.cc
     rocks/rocks_options.cc
     segment/segment_rewrite.cc set_aside/entry_directory.cc set_aside/entry_reader.cc
     snapshot/database_cut.cc snapshot/directory_copy.cc snapshot/engine_snapshot.cc
     snapshot/missing_stores.cc
-    snapshot/file_transfer.cc snapshot/options_text.cc snapshot/staged_directory.cc
+    snapshot/file_transfer.cc snapshot/staged_directory.cc
     store/family_maker.cc store/pending_clones.cc
     store/store_set_aside.cc store/store_shutdown.cc store/store_stats.cc stores/data_directory.cc
     stores/descriptors.cc stores/directory_repair.cc
-    stores/found_data.cc stores/membership.cc
+    stores/offline_flush.cc store/store_left_segments.cc stores/found_data.cc stores/membership.cc
     stores/write_ahead_logs.cc tier/adoption.cc tier/bucket_format.cc tier/bucket_owner.cc
     tier/bucket_restore.cc tier/catalog_writer.cc tier/directory_store.cc tier/download_cache.cc
     tier/object_format.cc tier/partition_bucket.cc tier/partition_uploader.cc tier/remote_reader.cc
@@ -136,7 +137,7 @@ gneiss_test(engine_segment_test
   SOURCES
     files/sst_format_test.cc segment/segment_faults_test.cc segment/segment_order_test.cc
     segment/segment_races_test.cc segment/segment_return_test.cc segment/segment_test.cc
-    segment/steady_rate_test.cc segment/steady_segments_test.cc
+    stores/offline_flush_test.cc segment/steady_rate_test.cc segment/steady_segments_test.cc
     segment/segmented_log_test.cc segment/segment_shutdown_test.cc segment/segment_index_test.cc
     segment/segment_journal_test.cc
   DEPS gneiss_engine_testing)

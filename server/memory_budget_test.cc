@@ -15,6 +15,7 @@
 #include <gtest/gtest.h>
 #include <sys/resource.h>
 
+#include "engine/rocks/rocksdb_releases.h"
 #include "engine/testing/temp_dir.h"
 #include "server/testing/process_calls.h"
 #include "server/testing/topic_calls.h"
@@ -90,7 +91,7 @@ class ResidentLimit {
 
 TEST(MemoryBudgetTest, BurstsOfLargeRequestsToTenThousandPartitionsStayWithin512Megabytes) {
   if (kIsSanitized) GTEST_SKIP() << "partitions alone take more";
-  constexpr std::uint64_t kLimit = 512 * kMegabyte;
+  constexpr std::uint64_t kLimit = (512 * kMegabyte) + (10'000 * engine::kFamilyBytesAdded);
   constexpr int kTopics = 10, kPartitionsOfTopic = 1000, kProducers = 20;
   const engine::testing::TempDir dir;
   const ResidentLimit limit(kLimit);

@@ -5,5 +5,5 @@ set -eu
 . "$(dirname "$0")/../harness/suite.sh"
 export PYTHONPATH="$PYTHONPATH:$here/../damage"
 cd "$here"
-[ $# -gt 0 ] || set -- test_tools
+[ $# -gt 0 ] || set -- test_tools test_inspection
 exec python3 -m harness.unit -v "$@"

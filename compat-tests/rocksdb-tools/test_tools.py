@@ -28,8 +28,13 @@ from model import Model
 
 HERE = pathlib.Path(__file__).resolve().parent
 WORK = pathlib.Path(os.environ["COMPAT_WORK_DIR"])
-LDBS = {"ldb": "ldb", "gneiss-ldb": os.environ["COMPAT_BUILD_DIR"] + "/bin/gneiss-ldb"}
-SETTINGS = {"log.retention.check.interval.ms": "200"}
+BUILD = os.environ["COMPAT_BUILD_DIR"]
+OTHER_BUILD = os.environ.get("COMPAT_OTHER_BUILD_DIR", "")  # one from environment.yml, with tests
+LDBS = {"ldb": "ldb", "gneiss-ldb": f"{BUILD}/bin/gneiss-ldb"}
+if OTHER_BUILD:
+    LDBS["other-ldb"] = f"{OTHER_BUILD}/rocksdb-tools/ldb"
+# A killed node is to leave segments, however slow the machine.
+SETTINGS = {"log.retention.check.interval.ms": "200", "gneiss.log.idle.flush.ms": "0"}
 NOBODY = 65534
 # The key index is rebuilt without an operator.
 REMEDY = re.compile(r"with format_version (\d+).* the SSTs of (\S*/(?:store-\d+|metadata|quorum))")
@@ -98,12 +103,15 @@ def rewrite_tables(format_version: str, database: str) -> None:
         run(*java(), ROOT / "docs/examples/rocksdb/RewriteTables.java", database)
 
 
+def families_of(database: pathlib.Path) -> list[str]:
+    listed = run(LDBS["gneiss-ldb"], f"--db={database}", "list_column_families")
+    return re.findall(r"[^{}, ]+", listed.splitlines()[-1])
+
+
 def run_ldb(tool: str, arguments: str, database: pathlib.Path) -> None:
     """The tool may refuse."""
-    listed = run(LDBS["gneiss-ldb"], f"--db={database}", "list_column_families")
-    families = re.findall(r"[^{}, ]+", listed.splitlines()[-1])
     copy = database.parents[1] / f"copy-of-{database.name}"
-    for family in families if "{family}" in arguments else [""]:
+    for family in families_of(database) if "{family}" in arguments else [""]:
         wal = max(database.glob("*.log"), default="")
         words = arguments.format(family=family, copy=copy, wal=wal).split()
         run(LDBS[tool], f"--db={database}", *words, check=False)
@@ -126,13 +134,16 @@ class Stopped:
         self.model.write_round()
         self._check_records(self.nodes.nodes[0])  # builds the key index
         self.model.write_round()
-        {"stopped": stop_together, "killed": kill_together}[state](self.nodes.nodes)
+        self.end(state)
         self.databases = [one.parent for one in sorted(self.folder.glob("node-*/data/*/CURRENT"))]
         kinds = {one.name.removesuffix("-00") for one in self.databases}
         assert kinds >= {"store", "metadata", "key-index", *["quorum"] * (size > 1)}, kinds
 
-    def start(self) -> None:
-        """Follows the remedy that a broker names."""
+    def end(self, state: str) -> None:
+        {"stopped": stop_together, "killed": kill_together}[state](self.nodes.nodes)
+
+    def start(self, follows_remedy: bool = True) -> None:
+        """A broker may name a remedy."""
         for node in self.nodes.nodes:
             node.log.unlink()
             self.nodes.start(node)
@@ -140,6 +151,7 @@ class Stopped:
         def is_ready() -> bool:
             for node in self.nodes.nodes:
                 if named := REMEDY.search(node.log.read_text(errors="replace")):
+                    assert follows_remedy, named[0]
                     node.kill()
                     rewrite_tables(*named.groups())
                     node.log.unlink()
@@ -149,9 +161,12 @@ class Stopped:
 
         wait_until(is_ready, self.nodes.nodes[0].log_tail, SECONDS)
 
-    def check(self) -> None:
+    def check_records(self) -> None:
         for node in self.nodes.nodes:
             self._check_records(node)
+
+    def check(self) -> None:
+        self.check_records()
         self.model.commit_open_transaction()
         self.model.check_delivery()
         self.model.check_retention_and_compaction()

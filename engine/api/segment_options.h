@@ -22,6 +22,8 @@ struct SegmentOptions {
   std::chrono::milliseconds full_age_max{30'000};
   // An open segment of this age counts as full, so that RocksDB's tools get to see its records.
   std::chrono::milliseconds open_age_max = std::chrono::minutes(30);
+  // So do all segments when no store of the process has had a batch for this long.
+  std::optional<std::chrono::milliseconds> idle_time{};
   // What a start after a crash may have to read of all segments of the process. From 85 % of it
   // segments are fsynced and indexed, and writers are slowed down.
   std::int64_t unindexed_bytes_max = 1'800'000'000;

@@ -22,6 +22,7 @@
 #include "engine/files/unreadable_table.h"
 #include "engine/rocks/rocks_logger.h"
 #include "engine/rocks/rocks_options.h"
+#include "engine/rocks/rocksdb_releases.h"
 #include "protocol/base/private_directory.h"
 
 namespace gneiss::engine {
@@ -141,15 +142,18 @@ Result<std::shared_ptr<Database>> Database::Open(
 rocksdb::Status Database::OpenPastDamage(
     const std::filesystem::path& path, rocksdb::DBOptions options,
     const std::vector<rocksdb::ColumnFamilyDescriptor>& families) {
-  rocksdb::DB* db = nullptr;
   rocksdb::Status opened;
-  do {
-    opened = rocksdb::DB::Open(options, path, families, &opened_, &db);
+  if (!kOpenFindsMissingTables && !file_system_->HasUnreadableTables()) {
+    opened = CheckTablesExist(path);
+  }
+  for (bool is_first = opened.ok(); is_first || file_system_->ReplaceUnreadableTables(opened);
+       is_first = false) {
     // What stands in for a file is not the one that the MANIFEST knows.
-    options.verify_sst_unique_id_in_manifest = false;
-  } while (!opened.ok() && file_system_->ReplaceUnreadableTables(opened));
-  db_.reset(db);
-  if (db != nullptr) env_->Attach(*db);
+    if (file_system_->HasUnreadableTables()) options.verify_sst_unique_id_in_manifest = false;
+    opened = rocksdb::DB::Open(options, path, families, &opened_, OutDb(db_));
+    if (opened.ok()) break;
+  }
+  if (db_ != nullptr) env_->Attach(*db_);
   // It got no stand-in, because the MANIFEST does not name some other SST.
   if (TellsOfTable(opened) && opened.ToString().contains("No such file or directory"))
     return rocksdb::Status::Corruption("Missing sst file", opened.ToString());

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <gtest/gtest.h>
+#include <rocksdb/convenience.h>
 
 #include <filesystem>
 #include <fstream>
@@ -56,8 +57,14 @@ TEST_F(DatabaseFilesTest, NoSpaceForCurrentInARollIsNoPermanentFailure) {
   ASSERT_TRUE(Open());
   disk_->FailWrites(testing::FaultFileSystem::On::kOthers, rocksdb::IOStatus::NoSpace());
   database_->file_system().DeferManifestSyncs();
-  rocksdb::ColumnFamilyHandle* family = nullptr;
-  ASSERT_FALSE(database_->db().CreateColumnFamily({}, "new", &family).ok());
+  // Newer releases roll for a new column family only when the MANIFEST has grown by a quarter.
+  rocksdb::Status created;
+  for (int i = 0; created.ok() && i < 10; ++i) {
+    rocksdb::ColumnFamilyHandle* family = nullptr;
+    created = database_->db().CreateColumnFamily({}, std::to_string(i), &family);
+    if (created.ok()) ASSERT_TRUE(database_->db().DestroyColumnFamilyHandle(family).ok());
+  }
+  ASSERT_FALSE(created.ok());
   EXPECT_TRUE(database_->file_system().SyncManifest().IsNoSpace());
 }
 
@@ -66,10 +73,12 @@ TEST_F(DatabaseFilesTest, ALargeDirectoryIsSearchedSeldomButObsoleteFilesGoAtOnc
   ASSERT_TRUE(Open());
   rocksdb::DB& db = database_->db();
   ASSERT_TRUE(WriteTable("key").ok());
+  ASSERT_TRUE(db.CompactRange({}, nullptr, nullptr).ok());
   std::vector<rocksdb::LiveFileMetaData> tables;
   db.GetLiveFilesMetaData(&tables);
+  ASSERT_EQ(tables.size(), 1u);
   ASSERT_TRUE(db.DisableFileDeletions().ok());
-  ASSERT_TRUE(db.DeleteFile(tables.at(0).name).ok());
+  ASSERT_TRUE(rocksdb::DeleteFilesInRange(&db, db.DefaultColumnFamily(), nullptr, nullptr).ok());
   const std::filesystem::path stray = directory_ / "000001.sst";
   std::ofstream(stray) << 'x';
   ASSERT_TRUE(database_->file_system().ResumeDeletions(db).ok());

@@ -9,6 +9,7 @@
 
 #include "engine/base/rocks_status.h"
 #include "engine/format/format.h"
+#include "engine/rocks/rocksdb_releases.h"
 
 namespace gneiss::engine {
 namespace {
@@ -73,27 +74,22 @@ Status RewriteAtCut(const Family& family, Offset end) {
 
 rocksdb::Status DropFiles(const Family& family, const rocksdb::Slice& first,
                           const rocksdb::Slice& last) {
-  const rocksdb::RangePtr range(&first, &last);
   rocksdb::DB& db = family.db();
   DiskFaults& faults = family.file_system().faults();
   const MutexLock turn(faults.manifest_turn());
   const rocksdb::Status dropped =
-      rocksdb::DeleteFilesInRanges(&db, family.handle(), &range, 1, /*include_end=*/true);
+      rocksdb::DeleteFilesInRange(&db, family.handle(), &first, &last, /*include_end=*/true);
   // As RocksDB 7.8 does it after all other failures of its MANIFEST.
   if (dropped.IsIOError()) faults.KeepFilesUntilResumed(db);
   return dropped;
 }
 
 rocksdb::Status DropLevelZero(const Family& family) {
-  rocksdb::ColumnFamilyMetaData listing;
-  family.db().GetColumnFamilyMetaData(family.handle(), &listing);
   DiskFaults& faults = family.file_system().faults();
   const MutexLock turn(faults.manifest_turn());
-  const std::vector<rocksdb::SstFileMetaData>& files = listing.levels.front().files;
-  rocksdb::Status dropped;
-  for (auto oldest = files.rbegin(); dropped.ok() && oldest != files.rend(); ++oldest) {
-    dropped = family.db().DeleteFile(oldest->name);
-  }
+  const format::BatchKey any_key = format::EncodeBatchKey(Offset(0));
+  const rocksdb::Status dropped =
+      DropLevelZeroTables(family.db(), family.handle(), SliceOf(any_key));
   if (dropped.IsIOError()) faults.KeepFilesUntilResumed(family.db());
   return dropped;
 }

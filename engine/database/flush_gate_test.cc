@@ -13,6 +13,7 @@
 
 #include "engine/database/database.h"
 #include "engine/database/full_disk.h"
+#include "engine/files/passing_errors.h"
 #include "engine/rocks/rocks_options.h"
 #include "engine/testing/comes_true.h"
 #include "engine/testing/fault_file_system.h"
@@ -71,7 +72,8 @@ class FlushGateTest : public ::testing::Test {
     const rocksdb::ColumnFamilyOptions options;
     const auto database = Database::Open(
         directory_.path(), StoreDbOptions({}), options,
-        {{rocksdb::kDefaultColumnFamilyName, options}, {"a", options}, {"b", options}}, disk_);
+        {{rocksdb::kDefaultColumnFamilyName, options}, {"a", options}, {"b", options}},
+        std::make_shared<PassingErrors>(disk_));
     ASSERT_TRUE(database.has_value());
     database_ = *database;
     families_ = Database::TakeFamilies(*database);

@@ -6,10 +6,10 @@
 #include <optional>
 #include <thread>
 
-#include "engine/base/rocksdb_releases.h"
 #include "engine/database/flush.h"
 #include "engine/database/flush_gate.h"
 #include "engine/rocks/rocks_options.h"
+#include "engine/rocks/rocksdb_releases.h"
 
 namespace gneiss::engine {
 namespace {

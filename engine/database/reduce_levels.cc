@@ -6,6 +6,8 @@
 #include <algorithm>
 
 #include "engine/base/rocks_status.h"
+#include "engine/rocks/rocks_options.h"
+#include "engine/rocks/rocksdb_releases.h"
 
 namespace gneiss::engine {
 namespace {
@@ -46,9 +48,8 @@ Status ReduceLevels(const std::filesystem::path& database, rocksdb::DBOptions op
     family.options.compaction_filter_factory.reset();  // its rules are not loaded yet
   }
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
-  rocksdb::DB* opened = nullptr;
-  rocksdb::Status status = rocksdb::DB::Open(options, database, deeper, &handles, &opened);
-  const std::unique_ptr<rocksdb::DB> db(opened);
+  std::unique_ptr<rocksdb::DB> db;
+  rocksdb::Status status = rocksdb::DB::Open(options, database, deeper, &handles, OutDb(db));
   for (std::size_t i = 0; i < handles.size(); ++i) {
     if (status.ok()) status = MoveToLevel(*db, handles[i], families[i].options.num_levels - 1);
     db->DestroyColumnFamilyHandle(handles[i]).PermitUncheckedError();

@@ -13,9 +13,6 @@
 // RocksDB's tools and bindings default to seven levels, and move files to the last of them.
 namespace gneiss::engine {
 
-// More than any default. A database opens with this `num_levels` wherever its files are.
-inline constexpr int kLevelsOfAnyDatabase = 32;
-
 bool HasTooManyLevels(const rocksdb::Status& failed_open);
 // Moves the files that are beyond a column family's `num_levels` to its last level.
 // REQUIRES: the database is not open.

@@ -12,12 +12,12 @@
 #include <system_error>
 
 #include "engine/base/rocks_status.h"
-#include "engine/base/rocksdb_releases.h"
 #include "engine/base/sync_directory.h"
 #include "engine/files/manifest_scan.h"
 #include "engine/files/numbered_files.h"
 #include "engine/files/synced_sizes.h"
 #include "engine/files/unreadable_table.h"
+#include "engine/rocks/rocksdb_releases.h"
 
 namespace gneiss::engine {
 namespace {

@@ -157,6 +157,47 @@ std::string TableName(std::uint64_t number) {
   return name.data();
 }
 
+// `is_whole` is reset if one cannot be read, whose files are then not known.
+ManifestScan ScanInOrder(const std::vector<std::filesystem::path>& manifests, bool& is_whole) {
+  std::map<std::uint64_t, std::string> names = {{kNoFamily, ""}, {0, "default"}};
+  struct File {
+    std::uint64_t family = kNoFamily;
+    std::string smallest, largest;
+    std::uint64_t bytes = 0;
+  };
+  std::map<std::uint64_t, File> files;
+  std::uint64_t newest_family = 0, oldest_wal = 0;
+  const std::function<Status(std::string_view)> take = [&](std::string_view record) -> Status {
+    const std::optional<Edit> edit = ReadEdit(record);
+    if (!edit) return {};
+    if (edit->added) names[edit->family] = *edit->added;
+    newest_family = std::max({newest_family, edit->newest_family, edit->added ? edit->family : 0});
+    oldest_wal = std::max(oldest_wal, edit->oldest_wal);
+    if (edit->dropped) names[edit->family].clear();
+    for (const std::uint64_t file : edit->deleted_files) files[file].family = kNoFamily;
+    for (const Edit::File& file : edit->files) {
+      files[file.number] = {edit->family, std::string(file.smallest), std::string(file.largest),
+                            file.bytes};
+    }
+    return {};
+  };
+  for (const std::filesystem::path& manifest : manifests) {
+    if (!ScanWal(manifest, take)) is_whole = false;
+  }
+  ManifestScan scan;
+  scan.oldest_wal = oldest_wal;
+  scan.newest_family = static_cast<std::uint32_t>(newest_family);
+  for (const auto& [number, file] : files) {
+    if (const auto name = names.find(file.family); name != names.end()) {
+      scan.tables[TableName(number)] = {name->second, file.smallest, file.largest, file.bytes};
+    }
+  }
+  for (const auto& [id, name] : names) {
+    if (!name.empty() && id != 0) scan.families.emplace(static_cast<std::uint32_t>(id), name);
+  }
+  return scan;
+}
+
 }  // namespace
 
 std::uint64_t NextFileNumberIn(std::string_view record) {
@@ -188,45 +229,18 @@ std::vector<std::filesystem::path> UnnamedTables(const std::filesystem::path& st
 }
 
 ManifestScan ScanManifests(const std::filesystem::path& store) {
-  std::map<std::uint64_t, std::string> names = {{kNoFamily, ""}, {0, "default"}};
-  struct File {
-    std::uint64_t family = kNoFamily;
-    std::string smallest, largest;
-    std::uint64_t bytes = 0;
-  };
-  std::map<std::uint64_t, File> files;
-  std::uint64_t newest_family = 0, oldest_wal = 0;
-  const std::function<Status(std::string_view)> take = [&](std::string_view record) -> Status {
-    const std::optional<Edit> edit = ReadEdit(record);
-    if (!edit) return {};
-    if (edit->added) names[edit->family] = *edit->added;
-    newest_family = std::max({newest_family, edit->newest_family, edit->added ? edit->family : 0});
-    oldest_wal = std::max(oldest_wal, edit->oldest_wal);
-    if (edit->dropped) names[edit->family].clear();
-    for (const std::uint64_t file : edit->deleted_files) files[file].family = kNoFamily;
-    for (const Edit::File& file : edit->files) {
-      files[file.number] = {edit->family, std::string(file.smallest), std::string(file.largest),
-                            file.bytes};
-    }
-    return {};
-  };
-  const std::vector<std::filesystem::path> manifests = ManifestsOf(store);
-  for (const std::filesystem::path& manifest : manifests) {
-    // The files of one that cannot be read are not known. A running broker may just have rolled it.
-    if (!ScanWal(manifest, take) && ManifestsOf(store) != manifests) return ScanManifests(store);
+  while (true) {
+    const std::vector<std::filesystem::path> manifests = ManifestsOf(store);
+    bool is_whole = true;
+    ManifestScan scan = ScanInOrder(manifests, is_whole);
+    // A running broker may just have rolled one.
+    if (is_whole || ManifestsOf(store) == manifests) return scan;
   }
-  ManifestScan scan;
-  scan.oldest_wal = oldest_wal;
-  scan.newest_family = static_cast<std::uint32_t>(newest_family);
-  for (const auto& [number, file] : files) {
-    if (const auto name = names.find(file.family); name != names.end()) {
-      scan.tables[TableName(number)] = {name->second, file.smallest, file.largest, file.bytes};
-    }
-  }
-  for (const auto& [id, name] : names) {
-    if (!name.empty() && id != 0) scan.families.emplace(static_cast<std::uint32_t>(id), name);
-  }
-  return scan;
+}
+
+ManifestScan ScanManifest(const std::filesystem::path& manifest) {
+  bool is_whole = true;
+  return ScanInOrder({manifest}, is_whole);
 }
 
 }  // namespace gneiss::engine

@@ -23,6 +23,8 @@ struct ManifestScan {
   std::uint64_t oldest_wal = 0;                   // WAL files with a lower number are obsolete
 };
 ManifestScan ScanManifests(const std::filesystem::path& store);
+// One alone. That which CURRENT names has what RocksDB will believe.
+ManifestScan ScanManifest(const std::filesystem::path& manifest);
 
 // What one record says of it; 0 if nothing.
 std::uint64_t NextFileNumberIn(std::string_view record);

@@ -13,13 +13,15 @@
 #include <utility>
 
 #include "engine/base/rocks_status.h"
-#include "engine/base/rocksdb_releases.h"
+#include "engine/files/current_file.h"
 #include "engine/files/failed_sync.h"
 #include "engine/files/manifest_scan.h"
 #include "engine/files/mapped_table.h"
+#include "engine/files/numbered_files.h"
 #include "engine/files/table_mappings.h"
 #include "engine/files/unreadable_table.h"
 #include "engine/rocks/rocksdb_memtable_switch.h"
+#include "engine/rocks/rocksdb_releases.h"
 
 namespace gneiss::engine {
 namespace {
@@ -40,9 +42,10 @@ bool Exists(const std::string& path) {
   return std::filesystem::exists(path, error);
 }
 
+constexpr std::string_view kBeforeName = "Missing sst file ", kBeforeDirectory = " in ";
+
 // Of which files RocksDB misses it tells in words only, a line for each.
 std::set<std::string> MissingTables(const rocksdb::Status& failure) {
-  constexpr std::string_view kBeforeName = "Missing sst file ", kBeforeDirectory = " in ";
   std::set<std::string> tables;
   const std::string text = failure.ToString();
   std::size_t at = text.find(kBeforeName);
@@ -199,18 +202,19 @@ bool RocksFileSystem::ReplaceUnreadableTables(const rocksdb::Status& failure) {
   MutexLock lock(mutex_);
   tables.merge(std::exchange(tables_asked_for_, {}));
   std::erase_if(tables, IsReadableTable);
-  const auto missing = std::ranges::find_if_not(tables, Exists);
+  if (tables.empty()) return false;
+  const std::filesystem::path store = std::filesystem::path(*tables.begin()).parent_path();
+  ManifestScan manifest = ScanManifests(store);
   // RocksDB deletes files that the MANIFEST does not name. If that is older than they are, they are
   // all that there is. What a killed process was writing has no end yet, and nothing of its own.
-  if (missing != tables.end()) {
-    const std::filesystem::path store = std::filesystem::path(*missing).parent_path();
-    if (std::ranges::any_of(UnnamedTables(store, ScanManifests(store)), IsReadableTable)) {
-      return false;
-    }
+  if (!std::ranges::all_of(tables, Exists) &&
+      std::ranges::any_of(UnnamedTables(store, manifest), IsReadableTable)) {
+    return false;
   }
   bool is_any_new = false;
   for (const std::string& table : tables) {
-    if (!unreadable_tables_.insert(table).second) continue;
+    const std::uint64_t bytes = manifest.tables[std::filesystem::path(table).filename()].bytes;
+    if (!unreadable_tables_.emplace(table, bytes).second) continue;
     LOG(ERROR) << (Exists(table) ? "an SST is damaged at its end" : "an SST is missing")
                << ", reads of it will fail path=" << table;
     is_any_new = true;
@@ -252,7 +256,7 @@ rocksdb::IOStatus RocksFileSystem::NewWritableFile(const std::string& name,
                                                    const rocksdb::FileOptions& options,
                                                    std::unique_ptr<rocksdb::FSWritableFile>* file,
                                                    rocksdb::IODebugContext* debug) {
-  if (!options_allowed_ && NameStartsWith(name, "OPTIONS-")) {
+  if (kRefuseOptionsFiles && NameStartsWith(name, "OPTIONS-")) {
     return rocksdb::IOStatus::NotSupported("written at clean shutdown only");
   }
   const auto fail = [&](rocksdb::IOStatus status) {
@@ -325,7 +329,7 @@ rocksdb::IOStatus RocksFileSystem::GetChildren(const std::string& directory,
   const std::filesystem::path path(directory);
   MutexLock lock(mutex_);
   if (!listed.ok() || !opening_) return listed;
-  for (const std::string& table : unreadable_tables_) {
+  for (const auto& [table, bytes] : unreadable_tables_) {
     const std::filesystem::path file(table);
     const bool is_here = file.parent_path() / "" == path / "";
     if (is_here && std::ranges::find(*names, file.filename().string()) == names->end()) {
@@ -333,6 +337,37 @@ rocksdb::IOStatus RocksFileSystem::GetChildren(const std::string& directory,
     }
   }
   return listed;
+}
+
+// RocksDB compares it with the MANIFEST before it reads a table.
+rocksdb::IOStatus RocksFileSystem::GetFileSize(const std::string& name,
+                                               const rocksdb::IOOptions& options,
+                                               std::uint64_t* size,
+                                               rocksdb::IODebugContext* debug) {
+  {
+    const MutexLock lock(mutex_);
+    if (const auto table = unreadable_tables_.find(name); table != unreadable_tables_.end()) {
+      *size = table->second;
+      return rocksdb::IOStatus::OK();
+    }
+  }
+  return target()->GetFileSize(name, options, size, debug);
+}
+
+rocksdb::Status CheckTablesExist(const std::filesystem::path& database) {
+  const std::optional<std::string> manifest = CurrentManifest(database);
+  if (!manifest) return rocksdb::Status::OK();
+  std::set<std::string> present;
+  for (const std::filesystem::path& file : NumberedFiles(database, ".sst")) {
+    present.insert(file.filename());
+  }
+  std::string lines;
+  for (const auto& [name, table] : ScanManifest(database / *manifest).tables) {
+    if (table.family.empty() || present.contains(name) || Exists(database / name)) continue;
+    lines.append(kBeforeName).append(name).append(kBeforeDirectory);
+    lines.append(database.string()).append("\n");
+  }
+  return lines.empty() ? rocksdb::Status::OK() : rocksdb::Status::Corruption(lines);
 }
 
 rocksdb::IOStatus SyncNames(rocksdb::FileSystem& files, const std::string& directory) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <rocksdb/file_system.h>
+#include <filesystem>
 
 #include <atomic>
 #include <cstdint>
@@ -14,15 +15,14 @@
 
 #include "engine/files/disk_faults.h"
 #include "engine/files/synced_sizes.h"
+#include "engine/rocks/rocksdb_options_file.h"
 #include "protocol/base/mutex.h"
 
 namespace gneiss::engine {
 
 // RocksFileSystem is what a store's RocksDB sees of the disk. Two habits of RocksDB do not go with
 // thousands of column families, and one not with a full disk:
-// - It rewrites and reads back the OPTIONS file, 4 KB per family, whenever a family comes or goes,
-//   while all writers wait (3.9 s with 10 000 families). Those files are refused, which RocksDB
-//   takes with a warning, except while AllowOptionsFiles is on (clean shutdown).
+// - It rewrites the OPTIONS file whenever a family comes or goes (rocksdb_options_file.h).
 // - It opens the database's directory once per family. All of them share one handle here.
 // - It fsyncs the MANIFEST for each family that it creates, also of many in one call, and while all
 //   writers wait when it takes over a file. Between DeferManifestSyncs and SyncManifest those
@@ -38,12 +38,10 @@ class RocksFileSystem : public rocksdb::FileSystemWrapper {
       : RocksFileSystem(std::make_shared<DiskFaults>(base)) {}
   ~RocksFileSystem() override;
 
-  const char* Name() const override { return "GneissFileSystem"; }
+  const char* Name() const override { return kFileSystemWithoutOptionsFiles; }
 
   DiskFaults& faults() const { return *faults_; }
   SyncedSizes& synced_sizes() { return synced_sizes_; }
-
-  void AllowOptionsFiles(bool allow) { options_allowed_ = allow; }
 
   // For opening a database: some of its SSTs are opened with it, and all have to be there. One that
   // is not, or cannot be opened, would keep all the others from being served. True when there are
@@ -90,6 +88,8 @@ class RocksFileSystem : public rocksdb::FileSystemWrapper {
   rocksdb::IOStatus GetChildren(const std::string& directory, const rocksdb::IOOptions& options,
                                 std::vector<std::string>* names,
                                 rocksdb::IODebugContext* debug) override;
+  rocksdb::IOStatus GetFileSize(const std::string& name, const rocksdb::IOOptions& options,
+                                std::uint64_t* size, rocksdb::IODebugContext* debug) override;
   rocksdb::IOStatus GetFreeSpace(const std::string&, const rocksdb::IOOptions&, std::uint64_t*,
                                  rocksdb::IODebugContext*) override {
     return rocksdb::IOStatus::NotSupported();
@@ -102,7 +102,6 @@ class RocksFileSystem : public rocksdb::FileSystemWrapper {
 
   const std::shared_ptr<DiskFaults> faults_;
   SyncedSizes synced_sizes_{*faults_};
-  std::atomic<bool> options_allowed_ = false;
   std::atomic<bool> fail_next_wal_ = false;
   std::atomic<bool> is_recovering_ = false;  // or was told to
   std::atomic<bool> gives_up_ = false;
@@ -115,8 +114,12 @@ class RocksFileSystem : public rocksdb::FileSystemWrapper {
   std::weak_ptr<rocksdb::FSWritableFile> manifest_ GUARDED_BY(manifest_mutex_);  // the newest
   bool opening_ GUARDED_BY(mutex_) = true;
   std::set<std::string> tables_asked_for_ GUARDED_BY(mutex_);  // while it is opened
-  std::set<std::string> unreadable_tables_ GUARDED_BY(mutex_);
+  // With the sizes that the MANIFEST expects.
+  std::map<std::string, std::uint64_t> unreadable_tables_ GUARDED_BY(mutex_);
 };
+
+// Fails as DB::Open of the releases with kOpenFindsMissingTables does.
+rocksdb::Status CheckTablesExist(const std::filesystem::path& database);
 
 // Fsyncs a directory: what was created, linked or renamed in it is there after a power cut.
 rocksdb::IOStatus SyncNames(rocksdb::FileSystem& files, const std::string& directory);

@@ -213,7 +213,12 @@ TEST_F(LogRecoveryTest, AWalWithTheRecordsOfAnotherIsDamaged) {
 // RocksDB would delete the SST that it does not name.
 TEST_F(LogRecoveryTest, AnEarlierAndLongerManifestLosesNothing) {
   Append({"first"});
-  for (int i = 0; i < 200; ++i) ASSERT_TRUE(store().db().SetOptions(family(), {{"ttl", "0"}}).ok());
+  for (int i = 0; i < 30; ++i) {
+    rocksdb::ColumnFamilyHandle* passing = nullptr;
+    ASSERT_TRUE(store().db().CreateColumnFamily({}, "passing", &passing).ok());
+    ASSERT_TRUE(store().db().DropColumnFamily(passing).ok());
+    ASSERT_TRUE(store().db().DestroyColumnFamilyHandle(passing).ok());
+  }
   const std::string older = testing::ContentsOfFile(ManifestsOf(StorePath()).back());
   Reopen();
   Append({"second"});

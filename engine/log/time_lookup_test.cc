@@ -14,6 +14,7 @@
 
 #include "engine/log/rocks_partition_log.h"
 #include "engine/rocks/batch_properties.h"
+#include "engine/rocks/rocksdb_releases.h"
 #include "engine/testing/log_fixture.h"
 #include "protocol/records/batch_builder.h"
 #include "protocol/records/validate.h"
@@ -348,11 +349,11 @@ class ForeignFilesTest : public TimeLookupCostTest {
     std::vector<rocksdb::ColumnFamilyDescriptor> families;
     for (const std::string& name : names) families.emplace_back(name, options);
     std::vector<rocksdb::ColumnFamilyHandle*> handles;
-    rocksdb::DB* opened = nullptr;
-    ASSERT_TRUE(rocksdb::DB::Open(options, path, families, &handles, &opened).ok());
+    std::unique_ptr<rocksdb::DB> opened;
+    ASSERT_TRUE(rocksdb::DB::Open(options, path, families, &handles, OutDb(opened)).ok());
     ASSERT_TRUE(opened->Flush({}, handles).ok());
     for (rocksdb::ColumnFamilyHandle* handle : handles) opened->DestroyColumnFamilyHandle(handle);
-    delete opened;
+    opened.reset();
     Open();
   }
 

@@ -31,16 +31,23 @@ void LogEndWriter::Stop() {
   if (thread_.joinable()) thread_.join();
 }
 
-Status LogEndWriter::Load() {
+Result<LogEnds> ReadLogEnds(rocksdb::DB& metadata) {
   const std::string begin = format::LogEndsBegin();
-  const std::unique_ptr<rocksdb::Iterator> it(metadata_.db().NewIterator(rocksdb::ReadOptions()));
-  MutexLock lock(mutex_);
+  const std::unique_ptr<rocksdb::Iterator> it(metadata.NewIterator(rocksdb::ReadOptions()));
+  LogEnds ends;
   for (it->Seek(begin); it->Valid() && it->key().starts_with(begin); it->Next()) {
     GNEISS_ASSIGN_OR_RETURN(const auto ref, format::DecodeLogEndKey(ToText(it->key())));
-    GNEISS_ASSIGN_OR_RETURN(const auto end, format::DecodeLogEnd(ToText(it->value())));
-    entries_[ref].end = end;
+    GNEISS_ASSIGN_OR_RETURN(ends[ref], format::DecodeLogEnd(ToText(it->value())));
   }
   GNEISS_RETURN_IF_ERROR(FromRocks(it->status(), "read log end offsets"));
+  return ends;
+}
+
+Status LogEndWriter::Load() {
+  GNEISS_ASSIGN_OR_RETURN(const LogEnds ends, ReadLogEnds(metadata_.db()));
+  const std::unique_ptr<rocksdb::Iterator> it(metadata_.db().NewIterator(rocksdb::ReadOptions()));
+  MutexLock lock(mutex_);
+  for (const auto& [ref, end] : ends) entries_[ref].end = end;
   const std::string backups = format::StateBackupsBegin();
   for (it->Seek(backups); it->Valid() && it->key().starts_with(backups); it->Next()) {
     GNEISS_ASSIGN_OR_RETURN(const auto ref, format::DecodeStateBackupKey(ToText(it->key())));

@@ -16,6 +16,10 @@
 
 namespace gneiss::engine {
 
+// What a LogEndWriter has written down.
+using LogEnds = std::map<format::PartitionRef, format::Checkpoint>;
+Result<LogEnds> ReadLogEnds(rocksdb::DB& metadata);
+
 // LogEndWriter writes down every few seconds, fsynced, where the logs end, and how far others have
 // copies of them. A store's own WAL cannot
 // tell what a power cut took of it, nor what was behind a damage; by this the next start reports

@@ -6,19 +6,11 @@
 #include <string>
 
 #include "engine/base/rocks_status.h"
-#include "engine/rocks/rocks_logger.h"
-#include "engine/rocks/rocks_options.h"
 
 namespace gneiss::engine {
 
 Status PlacementTable::LoadReadOnly(const std::filesystem::path& path, const Visitor& found) {
-  rocksdb::Options options = MetadataOptions();
-  options.create_if_missing = false;
-  options.info_log = std::make_shared<RocksLogger>("metadata");
-  rocksdb::DB* db = nullptr;
-  const rocksdb::Status opened = rocksdb::DB::OpenForReadOnly(options, path, &db);
-  const std::unique_ptr<rocksdb::DB> owner(db);
-  GNEISS_RETURN_IF_ERROR(FromRocks(opened, "open " + path.string()));
+  GNEISS_ASSIGN_OR_RETURN(const auto db, OpenMetadataReadOnly(path));
   return Load(*db, found);
 }
 

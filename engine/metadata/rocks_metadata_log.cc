@@ -10,7 +10,9 @@
 #include "engine/base/fault_point.h"
 #include "engine/base/rocks_status.h"
 #include "engine/format/format.h"
+#include "engine/rocks/rocks_logger.h"
 #include "engine/rocks/rocks_options.h"
+#include "engine/rocks/rocksdb_releases.h"
 
 namespace gneiss::engine {
 namespace {
@@ -251,6 +253,17 @@ Status RocksMetadataLog::Write(rocksdb::WriteBatch& batch, const char* doing, bo
                << " error=" << written.error().detail;
   }
   return written;
+}
+
+Result<std::unique_ptr<rocksdb::DB>> OpenMetadataReadOnly(const std::filesystem::path& path) {
+  rocksdb::Options options = MetadataOptions();
+  options.create_if_missing = false;
+  options.num_levels = kLevelsOfAnyDatabase;
+  options.info_log = std::make_shared<RocksLogger>("metadata");
+  std::unique_ptr<rocksdb::DB> db;
+  const rocksdb::Status opened = rocksdb::DB::OpenForReadOnly(options, path, OutDb(db));
+  GNEISS_RETURN_IF_ERROR(FromRocks(opened, "open " + path.string()));
+  return db;
 }
 
 }  // namespace gneiss::engine

@@ -69,4 +69,7 @@ class RocksMetadataLog final : public MetadataLog {
   bool full_ GUARDED_BY(write_mutex_) = false;  // the disk was, at the last write
 };
 
+// The metadata store at `path`, which nobody has open. Writes nothing.
+Result<std::unique_ptr<rocksdb::DB>> OpenMetadataReadOnly(const std::filesystem::path& path);
+
 }  // namespace gneiss::engine

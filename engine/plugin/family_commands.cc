@@ -9,6 +9,7 @@
 
 #include "engine/base/rocks_status.h"
 #include "engine/plugin/tool_store.h"
+#include "engine/rocks/rocksdb_releases.h"
 
 namespace gneiss::engine {
 namespace {
@@ -21,13 +22,12 @@ class OpenedStore {
  public:
   explicit OpenedStore(const std::filesystem::path& database) : tool_(OptionsFor(database)) {
     opened_ = rocksdb::DB::Open(rocksdb::DBOptions(tool_.options), database.string(),
-                                tool_.families, &handles_, &db_);
+                                tool_.families, &handles_, OutDb(db_));
   }
   OpenedStore(const OpenedStore&) = delete;
   OpenedStore& operator=(const OpenedStore&) = delete;
   ~OpenedStore() {
     for (rocksdb::ColumnFamilyHandle* handle : handles_) db_->DestroyColumnFamilyHandle(handle);
-    delete db_;
   }
 
   const rocksdb::Status& opened() const { return opened_; }
@@ -49,7 +49,7 @@ class OpenedStore {
  private:
   const ToolOptions tool_;
   std::vector<rocksdb::ColumnFamilyHandle*> handles_;
-  rocksdb::DB* db_ = nullptr;
+  std::unique_ptr<rocksdb::DB> db_;
   rocksdb::Status opened_;
 };
 

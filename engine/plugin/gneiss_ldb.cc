@@ -93,7 +93,7 @@ int RunLdb(const ToolCall& call, const std::filesystem::path& database) {
   auto writes = WritesInSegments(call, database);
   if (!writes) return Fail(writes.error().detail);
   std::unique_ptr<rocksdb::Env> env;
-  ToolOptions tool = OptionsFor(database);
+  ToolOptions tool = OptionsFor(database, CommandIn(arguments));
   if (!writes->empty()) {
     env = EnvWithVirtualWal(database, std::move(*writes));
     tool.options.env = env.get();
@@ -113,13 +113,14 @@ int RunCommand(const ToolCall& call, const std::filesystem::path& database) {
   const auto run = [&] { return RunLdb(call, database); };
   if (!call.decoded) return run();
   std::int64_t lines = 0;
-  const int code = RunDecoded(OutputDecoder(call.detail), run, &lines);
+  const std::string_view separator = CommandIn(call.arguments) == "scan" ? " : " : "";
+  const int code = RunDecoded(OutputDecoder(call.detail, separator), run, &lines);
   if (code == 0 && call.must_find && lines == 0) return Fail("not found");
   return code;
 }
 
 int Main(std::vector<std::string> arguments) {
-  RegisterWithRocksDb(*rocksdb::ObjectLibrary::Default(), "");
+  register_gneiss(*rocksdb::ObjectLibrary::Default(), "");
   std::filesystem::path database(OptionIn(arguments, "--db"));
   if (!database.empty()) {
     const auto found = FindStore(database, FamilyIn(arguments));
@@ -134,7 +135,8 @@ int Main(std::vector<std::string> arguments) {
     if (AwaitsJournalReplay(database)) {
       std::fprintf(stderr,
                    "%s: the broker has not shut down. After a power cut its newest batches may be "
-                   "only in the journal, which this tool does not read: start the broker once\n",
+                   "only in the journal, which this tool does not read: run gneiss flush, or "
+                   "start the broker once\n",
                    kProgram);
     }
     if (ChangesFamilies(command)) {

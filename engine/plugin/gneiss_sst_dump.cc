@@ -34,7 +34,7 @@ int RunSstDump(const std::vector<std::string>& arguments) {
 }
 
 int Main(std::vector<std::string> arguments) {
-  RegisterWithRocksDb(*rocksdb::ObjectLibrary::Default(), "");
+  register_gneiss(*rocksdb::ObjectLibrary::Default(), "");
   if (arguments.empty() || std::ranges::count(arguments, "--help") > 0) {
     std::fputs(kHelp, stderr);
     return RunSstDump(arguments);

@@ -117,7 +117,7 @@ std::string OutputDecoder::Decode(std::string_view line) const {
     out += *words;
     at += pair->size;
     // A deletion has no value, which is printed as an empty one.
-    if (pair->value_hex) out += pair->between;
+    if (pair->value_hex) out += separator_.empty() ? pair->between : separator_;
     if (!pair->value_hex || pair->value_hex->empty()) continue;
     const std::string value = Bytes(*pair->value_hex);
     out += *ValueText(key, value);

@@ -17,13 +17,16 @@ enum class RecordDetail {
 // output costs words and hides nothing. Threads: any.
 class OutputDecoder {
  public:
-  explicit OutputDecoder(RecordDetail detail) : detail_(detail) {}
+  // `separator`, if given, stands between keys and values, whatever this release of RocksDB prints.
+  explicit OutputDecoder(RecordDetail detail, std::string_view separator = {})
+      : detail_(detail), separator_(separator) {}
 
   // `line` without its line break. With kRecords the answer may have several lines.
   std::string Decode(std::string_view line) const;
 
  private:
   const RecordDetail detail_;
+  const std::string_view separator_;
 };
 
 }  // namespace gneiss::engine

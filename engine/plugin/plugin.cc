@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// libgneiss_rocksdb_plugin.so: whichever program links or preloads it can make what our OPTIONS
-// files name. RocksDB itself is loaded before, as this library needs it.
+// The part of the plugin that is built for one release of RocksDB; plugin_loader.cc loads it.
 #include "engine/plugin/registration.h"
 
 namespace {
 
-[[gnu::constructor]] void Register() {
-  gneiss::engine::RegisterWithRocksDb(*rocksdb::ObjectLibrary::Default(), "");
-}
+[[gnu::constructor]] void Register() { register_gneiss(*rocksdb::ObjectLibrary::Default(), ""); }
 
 }  // namespace

@@ -13,6 +13,7 @@
 #include "engine/plugin/tool_arguments.h"
 #include "engine/plugin/tool_store.h"
 #include "engine/rocks/log_filter.h"
+#include "engine/rocks/rocksdb_releases.h"
 #include "engine/testing/log_fixture.h"
 
 namespace gneiss::engine {
@@ -43,7 +44,7 @@ TEST_F(PluginTest, OptionsFilesLoadWholeWithThePluginOnly) {
   EXPECT_FALSE(LoadOptions(rocksdb::ObjectRegistry::NewInstance()).ok());
 
   const auto registry = rocksdb::ObjectRegistry::NewInstance();
-  registry->AddLibrary("gneiss", RegisterWithRocksDb, "");
+  registry->AddLibrary("gneiss", register_gneiss, "");
   const rocksdb::Status loaded = LoadOptions(registry);
   ASSERT_TRUE(loaded.ok()) << loaded.ToString();
   const auto orders =
@@ -60,13 +61,14 @@ TEST_F(PluginTest, ToolsOpenAStoreWithItsOptions) {
   const ToolOptions tool = OptionsFor(StorePath());
   ASSERT_EQ(tool.families.size(), 3u);  // default, state, orders-0
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
-  rocksdb::DB* opened = nullptr;
-  const rocksdb::Status status = rocksdb::DB::Open(
-      rocksdb::DBOptions(tool.options), StorePath().string(), tool.families, &handles, &opened);
+  std::unique_ptr<rocksdb::DB> opened;
+  const rocksdb::Status status =
+      rocksdb::DB::Open(rocksdb::DBOptions(tool.options), StorePath().string(), tool.families,
+                        &handles, OutDb(opened));
   ASSERT_TRUE(status.ok()) << status.ToString();
   EXPECT_TRUE(opened->Flush(rocksdb::FlushOptions(), handles).ok());
   for (rocksdb::ColumnFamilyHandle* handle : handles) opened->DestroyColumnFamilyHandle(handle);
-  delete opened;
+  opened.reset();
   Open();
   EXPECT_EQ(ReadAll(), testing::Values{"a"});
 }

@@ -9,9 +9,11 @@
 #include "engine/rocks/batch_properties.h"
 #include "engine/rocks/log_filter.h"
 
-namespace gneiss::engine {
+using gneiss::engine::kBatchPropertiesCollectorName;
+using gneiss::engine::LogFilterFactory;
+using gneiss::engine::NewBatchPropertiesCollectorFactory;
 
-int RegisterWithRocksDb(rocksdb::ObjectLibrary& library, const std::string& /*argument*/) {
+int register_gneiss(rocksdb::ObjectLibrary& library, const std::string& /*argument*/) {
   library.AddFactory<rocksdb::TablePropertiesCollectorFactory>(
       kBatchPropertiesCollectorName,
       [](const std::string&, std::unique_ptr<rocksdb::TablePropertiesCollectorFactory>* guard,
@@ -28,5 +30,3 @@ int RegisterWithRocksDb(rocksdb::ObjectLibrary& library, const std::string& /*ar
       });
   return 2;
 }
-
-}  // namespace gneiss::engine

@@ -5,11 +5,8 @@
 
 #include <string>
 
-namespace gneiss::engine {
-
-// Teaches `library` to make what our OPTIONS files name: the collector of file properties and the
-// compaction filter, which without a broker's rules keeps everything. Returns how many. The
-// signature is that of a rocksdb::RegistrarFunc. Threads: any.
-int RegisterWithRocksDb(rocksdb::ObjectLibrary& library, const std::string& argument);
-
-}  // namespace gneiss::engine
+// The plugin's rocksdb::RegistrarFunc. It teaches `library` to make what our OPTIONS files name:
+// the table properties collector and the compaction filter, which without a broker's rules keeps
+// everything. Returns how many. Threads: any.
+// NOLINTNEXTLINE(readability-identifier-naming): as RocksDB's plugins name it
+extern "C" int register_gneiss(rocksdb::ObjectLibrary& library, const std::string& argument);

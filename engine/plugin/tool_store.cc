@@ -16,6 +16,7 @@
 #include "engine/format/key_index_format.h"
 #include "engine/rocks/log_filter.h"
 #include "engine/rocks/rocks_options.h"
+#include "engine/rocks/rocksdb_releases.h"
 #include "engine/segment/segment_journal.h"
 
 namespace gneiss::engine {
@@ -75,14 +76,14 @@ Result<fs::path> FindStore(const fs::path& path, std::string_view family) {
 
 Result<std::unique_ptr<StateReader>> StateReader::Open(const fs::path& store) {
   std::unique_ptr<StateReader> reader(new StateReader());
-  rocksdb::DB* opened = nullptr;
-  GNEISS_RETURN_IF_ERROR(FromRocks(
-      rocksdb::DB::OpenForReadOnly(
-          rocksdb::DBOptions(), store.string(),
-          {{rocksdb::kDefaultColumnFamilyName, {}}, {format::kStateFamily, StateFamilyOptions()}},
-          &reader->handles_, &opened),
-      "open " + store.string()));
-  reader->db_.reset(opened);
+  rocksdb::ColumnFamilyOptions any = StateFamilyOptions();
+  any.num_levels = kLevelsOfAnyDatabase;
+  GNEISS_RETURN_IF_ERROR(
+      FromRocks(rocksdb::DB::OpenForReadOnly(
+                    rocksdb::DBOptions(), store.string(),
+                    {{rocksdb::kDefaultColumnFamilyName, any}, {format::kStateFamily, any}},
+                    &reader->handles_, OutDb(reader->db_)),
+                "open " + store.string()));
   return reader;
 }
 
@@ -137,7 +138,7 @@ bool AwaitsJournalReplay(const fs::path& store) {
   return !file.ok() || ::fcntl(file.get(), F_GETLK, &lock) != 0 || lock.l_type == F_UNLCK;
 }
 
-ToolOptions OptionsFor(const fs::path& database) {
+ToolOptions OptionsFor(const fs::path& database, std::string_view command) {
   const std::vector<std::string> names = FamiliesOf(database);
   const bool store = std::ranges::count(names, format::kStateFamily) > 0;
   const StoreBudget budget{.open_files_max = kOpenFilesMax};
@@ -154,6 +155,10 @@ ToolOptions OptionsFor(const fs::path& database) {
     const bool state = store && name == format::kStateFamily;
     tool.families.emplace_back(
         name, state ? StateFamilyOptions() : rocksdb::ColumnFamilyOptions(tool.options));
+  }
+  if (std::ranges::count(kReading, command) > 0) {  // another program may have used more levels
+    tool.options.num_levels = kLevelsOfAnyDatabase;
+    for (auto& family : tool.families) family.options.num_levels = kLevelsOfAnyDatabase;
   }
   return tool;
 }

@@ -55,6 +55,6 @@ struct ToolOptions {
   rocksdb::Options options;
   std::vector<rocksdb::ColumnFamilyDescriptor> families;  // all there are
 };
-ToolOptions OptionsFor(const std::filesystem::path& database);
+ToolOptions OptionsFor(const std::filesystem::path& database, std::string_view command = {});
 
 }  // namespace gneiss::engine

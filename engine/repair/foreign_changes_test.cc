@@ -14,6 +14,7 @@
 #include "engine/files/sst_format.h"
 #include "engine/files/synced_sizes.h"
 #include "engine/repair/repair.h"
+#include "engine/rocks/rocksdb_releases.h"
 #include "engine/snapshot/directory_copy.h"
 #include "engine/testing/log_fixture.h"
 
@@ -35,9 +36,8 @@ class ForeignChangesTest : public testing::LogFixture {
     families.reserve(names.size());
     for (const std::string& name : names) families.emplace_back(name, options);
     std::vector<rocksdb::ColumnFamilyHandle*> handles;
-    rocksdb::DB* opened = nullptr;
-    ASSERT_TRUE(rocksdb::DB::Open(options, Path(), families, &handles, &opened).ok());
-    const std::unique_ptr<rocksdb::DB> db(opened);
+    std::unique_ptr<rocksdb::DB> db;
+    ASSERT_TRUE(rocksdb::DB::Open(options, Path(), families, &handles, OutDb(db)).ok());
     rocksdb::CompactRangeOptions move;
     move.change_level = true;
     move.target_level = to_level;

@@ -11,12 +11,12 @@
 #include <utility>
 
 #include "engine/base/rocks_status.h"
-#include "engine/database/reduce_levels.h"
 #include "engine/files/unreadable_table.h"
 #include "engine/format/format.h"
 #include "engine/repair/cut_manifest.h"
 #include "engine/rocks/rocks_logger.h"
 #include "engine/rocks/rocks_options.h"
+#include "engine/rocks/rocksdb_releases.h"
 
 // How a damaged store is built anew beside the old one:
 //
@@ -244,7 +244,7 @@ void StoreSalvage::TellImported(Tables& tables) const {
 }
 
 bool StoreSalvage::Opens() {
-  rocksdb::DB* db = nullptr;
+  std::unique_ptr<rocksdb::DB> db;
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
   std::vector<std::string> names;
   rocksdb::Status opened = rocksdb::DB::ListColumnFamilies(QuietOptions(), source_, &names);
@@ -253,9 +253,9 @@ bool StoreSalvage::Opens() {
   options.num_levels = kLevelsOfAnyDatabase;
   for (const std::string& name : names) descriptors.emplace_back(name, options);
   if (opened.ok()) {
-    opened = rocksdb::DB::OpenForReadOnly(QuietOptions(), source_, descriptors, &handles, &db);
+    opened =
+        rocksdb::DB::OpenForReadOnly(QuietOptions(), source_, descriptors, &handles, OutDb(db));
   }
-  const std::unique_ptr<rocksdb::DB> closes(db);
   for (rocksdb::ColumnFamilyHandle* handle : handles) {
     if (handle->GetName() == format::kStateFamily) noted_losses_ = UnacceptedLosses(*db, handle);
     delete handle;

@@ -10,14 +10,16 @@
 
 namespace gneiss::engine {
 
+// RocksDB takes the OPTIONS file with the highest number; we leave only this one.
+inline constexpr char kOptionsFile[] = "OPTIONS-000001";
+
 // Families that share their options.
 struct FamilyKind {
   rocksdb::ColumnFamilyOptions options;
   std::vector<std::string> names;
 };
 
-// The text of an OPTIONS file as RocksDB writes it, for stock tools. RocksDB's own way to write one
-// holds up all writers for as long as it takes, 0.4 ms per family. `kinds` begins with that of the
+// The text of an OPTIONS file, for stock tools of any release. `kinds` begins with that of the
 // family "default".
 Result<std::string> OptionsText(const rocksdb::DBOptions& options,
                                 const std::vector<FamilyKind>& kinds);

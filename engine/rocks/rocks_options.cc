@@ -5,9 +5,9 @@
 
 #include <algorithm>
 
-#include "engine/base/rocksdb_releases.h"
 #include "engine/rocks/batch_properties.h"
 #include "engine/rocks/compressed_output.h"
+#include "engine/rocks/rocksdb_releases.h"
 #include "protocol/base/process_memory.h"
 
 namespace gneiss::engine {
@@ -17,15 +17,12 @@ namespace {
 void SwitchOffExtras(rocksdb::DBOptions& options) {
   options.stats_dump_period_sec = 0;
   options.stats_persist_period_sec = 0;
-  options.skip_stats_update_on_db_open = true;  // reads every SST's properties otherwise
-  // One that was cut short is found when it is read, and keeps no other from being served.
-  options.skip_checking_sst_file_sizes_on_db_open = true;
+  options.skip_stats_update_on_db_open = true;   // reads every SST's properties otherwise
   options.avoid_flush_during_shutdown = true;    // what is written without a WAL may be lost
   options.avoid_unnecessary_blocking_io = true;  // files are deleted in the background
-  // RocksFileSystem refuses those files on purpose.
-  options.fail_if_options_file_error = false;
   // By default 16 threads are started, and joined, for each family that has files.
   options.max_file_opening_threads = 1;
+  SetOptionsOfRelease(options);
 }
 
 // That of all stores together. An index has about 40 bytes for each block of 16 KB or more.

@@ -23,6 +23,9 @@ struct StoreBudget {
   int background_threads = 2;
 };
 
+// More than any default. A database opens with this `num_levels` wherever its files are.
+inline constexpr int kLevelsOfAnyDatabase = 32;
+
 // How RocksDB is set up; every choice has its reason beside it in the .cc. The caller adds env,
 // logger and listeners.
 // A WAL of this size makes RocksDB flush what is oldest. What it holds is in memtables, too, so it

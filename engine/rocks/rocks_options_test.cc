@@ -9,6 +9,7 @@
 #include <string>
 
 #include "engine/database/database.h"
+#include "engine/rocks/options_text.h"
 #include "engine/testing/temp_dir.h"
 
 namespace gneiss::engine {
@@ -35,6 +36,19 @@ TEST(RocksOptionsTest, AnIndexOfMegabytesStaysCached) {
 
   EXPECT_GT(options.statistics->getTickerCount(rocksdb::BLOCK_CACHE_INDEX_BYTES_INSERT), 2u << 20);
   EXPECT_EQ(options.statistics->getTickerCount(rocksdb::BLOCK_CACHE_INDEX_MISS), 1u);
+}
+
+// Each release refuses names that it does not know, and all but the oldest print new ones.
+TEST(OptionsTextTest, ItHasWhatMakesAToolWriteAsWeDo) {
+  const Result<std::string> text =
+      OptionsText(StoreDbOptions({}), {{PartitionFamilyOptions({}), {"default"}}});
+  ASSERT_TRUE(text.has_value());
+  for (const char* line : {"num_levels=2", "format_version=5", "compression=kNoCompression",
+                           "ttl=0", "avoid_flush_during_recovery=true"}) {
+    EXPECT_TRUE(text->contains(std::string("\n  ") + line + "\n")) << line;
+  }
+  EXPECT_TRUE(text->contains("gneiss.BatchProperties"));
+  EXPECT_FALSE(text->contains("blob"));
 }
 
 }  // namespace

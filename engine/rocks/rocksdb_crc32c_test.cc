@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "engine/rocks/rocksdb_releases.h"
 #include "engine/testing/temp_dir.h"
 #include "protocol/base/crc32c.h"
 #include "protocol/base/shared_bytes.h"
@@ -23,9 +24,8 @@ TEST(RocksdbCrc32cTest, RocksDbCallsOurs) {
   testing::TempDir dir;
   rocksdb::Options options;
   options.create_if_missing = true;
-  rocksdb::DB* raw = nullptr;
-  ASSERT_TRUE(rocksdb::DB::Open(options, dir / "db", &raw).ok());
-  const std::unique_ptr<rocksdb::DB> db(raw);
+  std::unique_ptr<rocksdb::DB> db;
+  ASSERT_TRUE(rocksdb::DB::Open(options, dir / "db", OutDb(db)).ok());
   const std::uint64_t before = RocksCrc32cCalls();
   for (int i = 0; i < 100; ++i) {
     ASSERT_TRUE(db->Put(rocksdb::WriteOptions(), std::to_string(i), "value").ok());

@@ -13,7 +13,6 @@
 #include "engine/rocks/rocksdb_file_locks.h"
 
 #include <dlfcn.h>
-#include <rocksdb/version.h>
 
 #include <algorithm>
 #include <array>
@@ -26,6 +25,8 @@
 #include <new>
 #include <string_view>
 
+#include "engine/rocks/rocksdb_releases.h"
+
 namespace {
 
 // As RocksDB takes it to be (port/port_posix.h); its objects are aligned to it.
@@ -36,7 +37,8 @@ constexpr std::size_t kCacheLine = 64;
 #endif
 constexpr std::size_t kLocksPerSet = 128;
 // RocksDB 9 makes them by new[], which puts their number before them.
-constexpr std::size_t kSetBytes = (kLocksPerSet + (ROCKSDB_MAJOR >= 9 ? 1 : 0)) * kCacheLine;
+constexpr std::size_t kSetBytes =
+    (kLocksPerSet + (GNEISS_ROCKSDB_NEWS_FILE_LOCKS ? 1 : 0)) * kCacheLine;
 constexpr std::size_t kSets = 16;
 
 alignas(kCacheLine) std::array<std::byte, kSets * kSetBytes> sets;
@@ -121,7 +123,8 @@ void cacheline_aligned_free(void* memory) { Free(memory); }
 }  // namespace rocksdb::port
 
 // Sanitizers have their own.
-#if ROCKSDB_MAJOR >= 9 && !__has_feature(address_sanitizer) && !__has_feature(thread_sanitizer)
+#if GNEISS_ROCKSDB_NEWS_FILE_LOCKS && !__has_feature(address_sanitizer) && \
+    !__has_feature(thread_sanitizer)
 void* operator new[](std::size_t size, std::align_val_t alignment) {
   void* memory = Allocate(size, static_cast<std::size_t>(alignment), __builtin_return_address(0));
   if (memory == nullptr) throw std::bad_alloc();

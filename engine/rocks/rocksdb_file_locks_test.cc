@@ -3,7 +3,6 @@
 
 #include <gtest/gtest.h>
 #include <rocksdb/db.h>
-#include <rocksdb/version.h>
 
 #include <atomic>
 #include <chrono>
@@ -12,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/rocks/rocksdb_releases.h"
 #include "engine/testing/temp_dir.h"
 
 // As RocksDB calls them.
@@ -24,15 +24,15 @@ namespace {
 // If the linker drops our definition everything still works, with 16 KB more for each partition.
 TEST(RocksdbFileLocksTest, FamiliesShareThem) {
 #if __has_feature(address_sanitizer) || __has_feature(thread_sanitizer)
-  if (ROCKSDB_MAJOR >= 9) GTEST_SKIP() << "the sanitizer makes the locks of this release";
+  if (GNEISS_ROCKSDB_NEWS_FILE_LOCKS)
+    GTEST_SKIP() << "the sanitizer makes the locks of this release";
 #endif
   testing::TempDir dir;
   rocksdb::Options options;
   options.create_if_missing = true;
   const std::uint64_t before = SharedFileLocks();
-  rocksdb::DB* raw = nullptr;
-  ASSERT_TRUE(rocksdb::DB::Open(options, dir / "db", &raw).ok());
-  std::unique_ptr<rocksdb::DB> db(raw);
+  std::unique_ptr<rocksdb::DB> db;
+  ASSERT_TRUE(rocksdb::DB::Open(options, dir / "db", OutDb(db)).ok());
   std::vector<rocksdb::ColumnFamilyHandle*> families;
   ASSERT_TRUE(db->CreateColumnFamilies(rocksdb::ColumnFamilyOptions(), {"a", "b"}, &families).ok());
   EXPECT_EQ(SharedFileLocks() - before, 6u);
@@ -56,9 +56,8 @@ TEST(RocksdbFileLocksTest, WhatIsHeldStaysSoWhileFamiliesAreMade) {
   testing::TempDir dir;
   rocksdb::Options options;
   options.create_if_missing = true;
-  rocksdb::DB* raw = nullptr;
-  ASSERT_TRUE(rocksdb::DB::Open(options, dir / "db", &raw).ok());
-  std::unique_ptr<rocksdb::DB> db(raw);
+  std::unique_ptr<rocksdb::DB> db;
+  ASSERT_TRUE(rocksdb::DB::Open(options, dir / "db", OutDb(db)).ok());
   Lock(ASharedFileLock());
   std::vector<std::string> names;
   for (int i = 0; i < 16; ++i) names.push_back(std::to_string(i));

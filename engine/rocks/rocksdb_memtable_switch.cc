@@ -7,11 +7,12 @@
 #include "engine/rocks/rocksdb_memtable_switch.h"
 
 #include <dlfcn.h>
-#include <rocksdb/version.h>
 
 #include <utility>
 
-#if ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR < 904
+#include "engine/rocks/rocksdb_releases.h"
+
+#if GNEISS_ROCKSDB_FRAGMENTS_AFTER_FAILURE
 #define GNEISS_FRAGMENT_SYMBOL "_ZN7rocksdb8MemTable34ConstructFragmentedRangeTombstonesEv"
 
 extern "C" void gneiss_fragment_range_tombstones(void* memtable) __asm__(GNEISS_FRAGMENT_SYMBOL);

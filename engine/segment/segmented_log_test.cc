@@ -10,6 +10,7 @@
 #include <thread>
 
 #include "engine/database/batch_cursor.h"
+#include "engine/rocks/rocksdb_releases.h"
 #include "engine/testing/replicated_log.h"
 #include "engine/testing/segmented_fixture.h"
 
@@ -27,12 +28,11 @@ class SegmentedLogTest : public testing::SegmentedFixture {
   FactKind NewestFactKind() const {
     const std::string path = dir_ / "store-00";
     std::vector<rocksdb::ColumnFamilyHandle*> handles;
-    rocksdb::DB* opened = nullptr;
+    std::unique_ptr<rocksdb::DB> db;
     const rocksdb::Status status = rocksdb::DB::OpenForReadOnly(
         rocksdb::DBOptions(), path,
-        {{rocksdb::kDefaultColumnFamilyName, {}}, {format::kStateFamily, {}}}, &handles, &opened);
+        {{rocksdb::kDefaultColumnFamilyName, {}}, {format::kStateFamily, {}}}, &handles, OutDb(db));
     EXPECT_TRUE(status.ok()) << status.ToString();
-    const std::unique_ptr<rocksdb::DB> db(opened);
     std::unique_ptr<rocksdb::Iterator> it(db->NewIterator(rocksdb::ReadOptions(), handles.back()));
     auto newest = FactKind::kLogStart;
     for (it->Seek("\x02"); it->Valid() && it->key().starts_with("\x02"); it->Next()) {

@@ -9,15 +9,12 @@
 
 #include "engine/base/fault_point.h"
 #include "engine/base/rocks_status.h"
-#include "engine/base/rocksdb_releases.h"
+#include "engine/rocks/rocksdb_releases.h"
 
 namespace gneiss::engine {
 namespace {
 
 namespace fs = std::filesystem;
-
-// RocksDB takes the OPTIONS file with the highest number; there is only this one.
-constexpr char kOptionsFile[] = "OPTIONS-000001";
 
 }  // namespace
 

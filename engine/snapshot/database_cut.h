@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "engine/rocks/options_text.h"
 #include "engine/snapshot/file_transfer.h"
-#include "engine/snapshot/options_text.h"
 #include "protocol/base/result.h"
 
 namespace gneiss::engine {

@@ -41,18 +41,6 @@ std::chrono::microseconds Since(steady_clock::time_point start) {
   return std::chrono::duration_cast<std::chrono::microseconds>(steady_clock::now() - start);
 }
 
-std::vector<FamilyKind> KindsOf(const Store& store) {
-  rocksdb::DB& db = store.db();
-  std::vector<FamilyKind> kinds;
-  kinds.push_back({db.GetOptions(db.DefaultColumnFamily()), {rocksdb::kDefaultColumnFamilyName}});
-  kinds.push_back({db.GetOptions(store.state().handle()), {store.state().name()}});
-  const std::vector<std::shared_ptr<Family>> families = store.PartitionFamilies();
-  if (families.empty()) return kinds;
-  kinds.push_back({db.GetOptions(families.front()->handle()), {}});
-  for (const auto& family : families) kinds.back().names.push_back(family->name());
-  return kinds;
-}
-
 // Nobody writes as long as it lives.
 class WritersParked {
  public:
@@ -94,7 +82,7 @@ class EngineCut {
       GNEISS_RETURN_IF_ERROR(store->committer().health());
       GNEISS_ASSIGN_OR_RETURN(whole_.emplace_back(), store->TakeAllSegmentsOver());
       GNEISS_ASSIGN_OR_RETURN(cuts_.emplace_back(),
-                              DatabaseCut::Prepare(store->db(), KindsOf(*store)));
+                              DatabaseCut::Prepare(store->db(), store->FamilyKinds()));
     }
     return {};
   }

@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/base/rocksdb_releases.h"
+#include "engine/rocks/rocksdb_releases.h"
 #include "engine/snapshot/engine_snapshot.h"
 #include "engine/testing/comes_true.h"
 #include "engine/testing/fault_file_system.h"

@@ -165,7 +165,7 @@ Status StoreFactsEarly(SegmentList& list, const Family& state, const format::Par
 Result<std::shared_ptr<ProducerCache>> RecoverSegments(
     const std::shared_ptr<SegmentDirectory>& directory, const Family& state,
     const format::PartitionRef& ref, const std::shared_ptr<Family>& family, TimestampMs now,
-    Replication replication, const BeforeDrop& before_drop) {
+    Replication replication, const BeforeDrop& before_drop, bool keeps_gaps) {
   GNEISS_ASSIGN_OR_RETURN(const auto segmented,
                           ReadFact(state, format::SegmentedKey(ref), format::DecodeSegmented));
   if (!segmented) {
@@ -182,7 +182,7 @@ Result<std::shared_ptr<ProducerCache>> RecoverSegments(
   GNEISS_ASSIGN_OR_RETURN(const auto log_start,
                           ReadFact(state, format::LogStartKey(ref), format::DecodeLogStart));
   const Offset start = log_start ? log_start->offset : Offset(0);
-  const bool is_sole = replication == Replication::kNone;
+  const bool is_sole = keeps_gaps && replication == Replication::kNone;
   const BeforeDrop before_gap = [&](const SegmentFile& file, Offset first_lost) {
     return NoteSegmentGaps(*directory, state, *family, file, first_lost);
   };

@@ -22,9 +22,11 @@ namespace gneiss::engine {
 // copies ends there instead, as Kafka's logs do, and gets the rest from its leader. Files go that
 // RocksDB has taken over, and those of which its log does not tell, for it lost its end with the
 // power. Returns the producers after the replay, or null if the partition is not segmented.
+// Without `keeps_gaps` the only copy is treated as one of several, so `before_drop` hears of each
+// loss before anything changes.
 Result<std::shared_ptr<ProducerCache>> RecoverSegments(
     const std::shared_ptr<SegmentDirectory>& directory, const Family& state,
     const format::PartitionRef& ref, const std::shared_ptr<Family>& family, TimestampMs now,
-    Replication replication, const BeforeDrop& before_drop);
+    Replication replication, const BeforeDrop& before_drop, bool keeps_gaps = true);
 
 }  // namespace gneiss::engine

@@ -15,9 +15,10 @@
 #include "engine/base/fault_point.h"
 #include "engine/base/parallel.h"
 #include "engine/base/rocks_status.h"
-#include "engine/base/rocksdb_releases.h"
 #include "engine/database/flush.h"
 #include "engine/rocks/rocks_options.h"
+#include "engine/rocks/rocksdb_releases.h"
+#include "engine/store/last_append.h"
 #include "engine/store/segment_indexer.h"
 #include "protocol/base/process_memory.h"
 #include "protocol/base/thread_name.h"
@@ -171,16 +172,38 @@ void SegmentSealer::RunIndexer() {
   directory_->SetUnindexedShared(true);
 }
 
+bool SegmentSealer::IsNewlyIdle() const {
+  const TimePoint last = LastAppend::time();
+  return options_.idle_time && last != idle_since_ &&
+         Clock::System().Now() - std::max(last, last_recovery_at.load()) >= *options_.idle_time;
+}
+
+// Appends do not wake this thread: it looks when the process could first be idle.
+void SegmentSealer::AwaitWork(TimePoint next_look) {
+  while (!woken_ && !stopping_) {
+    const TimePoint now = Clock::System().Now();
+    TimePoint until = now + std::chrono::hours(1);
+    if (!families_.empty()) {
+      if (now >= next_look || IsNewlyIdle()) return;
+      until = next_look;
+      if (options_.idle_time) {
+        const TimePoint last = std::max(LastAppend::time(), last_recovery_at.load());
+        until =
+            std::min(until, (now - last < *options_.idle_time ? last : now) + *options_.idle_time);
+      }
+    }
+    wake_.WaitFor(mutex_, until - now);
+  }
+}
+
 void SegmentSealer::Run() {
   NameThisThread("segment-sealer");
-  using Steady = std::chrono::steady_clock;
-  auto next_look = Steady::now() + options_.look_interval;
+  TimePoint next_look = Clock::System().Now() + options_.look_interval;
   while (true) {
     bool hurries = false;
     {
       MutexLock lock(mutex_);
-      const auto until = families_.empty() ? std::chrono::hours(1) : next_look - Steady::now();
-      if (!woken_ && !stopping_) wake_.WaitFor(mutex_, std::max(until, Steady::duration(1)));
+      AwaitWork(next_look);
       if (!stopping_) wake_.WaitFor(mutex_, kPause);
       if (stopping_) return;
       const auto pause = std::min(options_.look_interval, kPauseAfterRecovery);
@@ -193,8 +216,9 @@ void SegmentSealer::Run() {
     if (ProcessMemory::Own().IsShort()) MakeRoom(families);
     SealFull(families, hurries);
     if (memory_ != nullptr && memory_->over_budget()) FlushFresh(families);
-    if (Steady::now() < next_look) continue;
-    next_look = Steady::now() + options_.look_interval;
+    if (IsNewlyIdle()) IngestWhileIdle(families);
+    if (Clock::System().Now() < next_look) continue;
+    next_look = Clock::System().Now() + options_.look_interval;
     BringBackQuiet(families);
     CloseOld(families);
     if (memory_ == nullptr || memory_->half_full()) FlushFresh(Segmented());
@@ -334,19 +358,38 @@ void SegmentSealer::CloseOld(const Families& families) {
     const auto early = age_max * (family.id() % 32) / 256;
     return segment != nullptr && !segment->closed() && now - segment->made_at() >= age_max - early;
   };
-  Families old;
+  CloseOpen(families, is_old);
+}
+
+void SegmentSealer::CloseOpen(const Families& families, const Predicate& is_wanted) {
+  Families wanted;
   for (const auto& family : families) {
     const auto segments = family->segments().segments();
-    if (segments != nullptr && is_old(*family, segments->back())) old.push_back(family);
+    if (segments != nullptr && is_wanted(*family, segments->back())) wanted.push_back(family);
   }
-  if (old.empty()) return;
+  if (wanted.empty()) return;
   Commit commit;
   commit.done = [&](const Status&) {  // only the committer may close one, between two writes
-    for (const auto& family : old) {
-      if (is_old(*family, family->segments().open())) family->segments().CloseOpen();
+    for (const auto& family : wanted) {
+      if (is_wanted(*family, family->segments().open())) family->segments().CloseOpen();
     }
   };
   Report(CommitAndWait(std::move(commit)));
+}
+
+// So that RocksDB's tools see all records. The partitions stay segmented, and it ends with the next
+// append, so a pause costs a load few small files.
+void SegmentSealer::IngestWhileIdle(const Families& families) {
+  idle_since_ = LastAppend::time();
+  const auto is_open = [](const Family&, const std::shared_ptr<Segment>& segment) {
+    return segment != nullptr && !segment->closed();
+  };
+  for (Families left = families; !left.empty() && LastAppend::time() == idle_since_ &&
+                                 committer_.health() && !IsStopping();) {
+    const Families some = TakeLast(left, kTurnMax);
+    CloseOpen(some, is_open);
+    SealFull(some, /*hurries=*/true);
+  }
 }
 
 // Not at once: what became segmented a moment ago has little in memtables, and may be quiet again.

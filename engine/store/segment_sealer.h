@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <cstddef>
+#include <functional>
 #include <limits>
 #include <memory>
 #include <set>
@@ -84,6 +85,7 @@ class SegmentSealer {
   };
 
   void Run();
+  void AwaitWork(TimePoint next_look) REQUIRES(mutex_);
   void RunIndexer() EXCLUDES(mutex_);
   Status SealAll(const std::vector<Item>& items);
   bool IsStopping() EXCLUDES(mutex_);
@@ -93,6 +95,10 @@ class SegmentSealer {
   static std::vector<Item> FullOf(const Families& families);
   void SealFull(const Families& families, bool hurries = false) EXCLUDES(work_mutex_);
   void CloseOld(const Families& families);
+  using Predicate = std::function<bool(const Family&, const std::shared_ptr<Segment>&)>;
+  void CloseOpen(const Families& families, const Predicate& is_wanted);
+  bool IsNewlyIdle() const;
+  void IngestWhileIdle(const Families& families);
   void FlushFresh(const Families& families) EXCLUDES(work_mutex_);
   void BringBackQuiet(const Families& families);
   Status BringBackSome(const Families& families) REQUIRES(work_mutex_);
@@ -123,6 +129,8 @@ class SegmentSealer {
   const std::shared_ptr<DiskGuard> disk_;               // that of the volume; may be none
   const std::shared_ptr<const MemtableMemory> memory_;  // of all stores; may be none
   std::atomic<std::size_t> quiet_room_ = std::numeric_limits<std::size_t>::max();
+
+  TimePoint idle_since_ = TimePoint::min();  // of the last IngestWhileIdle; the thread's own
 
   Mutex work_mutex_;                                     // one turn at a time; comes before mutex_
   bool deletions_held_ GUARDED_BY(work_mutex_) = false;  // since the MANIFEST could not be written

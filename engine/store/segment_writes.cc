@@ -12,6 +12,7 @@
 #include "engine/base/rocks_status.h"
 #include "engine/segment/segment_journal.h"
 #include "engine/store/committer.h"
+#include "engine/store/last_append.h"
 #include "protocol/base/process_memory.h"
 
 namespace gneiss::engine {
@@ -70,6 +71,7 @@ bool SegmentWrites::Take(Commit& commit, TimePoint now, std::vector<format::Stat
     return false;
   }
   const Commit::Batch& batch = *commit.batch;
+  has_batch_ = true;
   std::optional<format::PartitionRef> begins;
   const bool is_steady = BecomesSteady(list, commit, now);
   if (!list.segmented()) {
@@ -193,6 +195,7 @@ rocksdb::Status SegmentWrites::Write() {
 }
 
 void SegmentWrites::Publish() {
+  if (std::exchange(has_batch_, false)) LastAppend::Note();
   if (shares_.empty()) return;
   bool full = false;
   const SegmentDirectory::Limits busy = options_.directory->BusyLimits();

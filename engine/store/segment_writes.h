@@ -107,6 +107,7 @@ class SegmentWrites {
   std::vector<std::shared_ptr<Family>> due_;      // the same, by Commit::sync_by
   std::size_t bytes_ = 0;
   bool needs_log_sync_ = false;
+  bool has_batch_ = false;  // the group, for a segment or not
   Worker syncers_;
 };
 

@@ -36,17 +36,6 @@ Errc CodeOfFailedOpen(const Error& error, const std::filesystem::path& path) {
   return is_ours ? Errc::kCorrupt : Errc::kStorage;
 }
 
-// The OPTIONS files of the last clean shutdown do not know families to come, and tools that believe
-// them would not find those beside a running broker.
-void RemoveOptionsFiles(const std::filesystem::path& path) {
-  std::error_code error;
-  std::vector<std::filesystem::path> files;
-  for (const auto& entry : std::filesystem::directory_iterator(path, error)) {
-    if (entry.path().filename().string().starts_with("OPTIONS-")) files.push_back(entry.path());
-  }
-  for (const std::filesystem::path& file : files) std::filesystem::remove(file, error);
-}
-
 // RocksDB refuses writes once the output of a flush or compaction is damaged or missing, although
 // the WAL and the inputs have all of it. Only the text survives the wrapping of such a status.
 bool IsAboutDamagedFile(const Error& failure) {
@@ -79,7 +68,9 @@ Result<std::shared_ptr<Store>> Store::Open(StoreOptions options) {
   }
   store->database_ = std::move(*database);
   store->database_->file_system().synced_sizes().LimitRate();
-  RemoveOptionsFiles(opened.path);
+  // Those of the last clean shutdown lack the families to come, and tools that believe them would
+  // not find those beside a running broker.
+  store->RemoveOptionsFiles();
   GNEISS_RETURN_IF_ERROR(store->Adopt(Database::TakeFamilies(store->database_)));
   GNEISS_RETURN_IF_ERROR(store->OpenSegments());
   Store* const self = store.get();

@@ -15,6 +15,7 @@
 #include "engine/api/set_aside.h"
 #include "engine/database/database.h"
 #include "engine/format/format.h"
+#include "engine/rocks/options_text.h"
 #include "engine/rocks/rocks_options.h"
 #include "engine/segment/segment_directory.h"
 #include "engine/state/producer_cache.h"
@@ -78,11 +79,11 @@ class Store {
   // Has the full segments ingested soon, so that storage compression gets them.
   void HurrySegments() const;
   std::size_t CountSegmentedPartitions() const;
+  std::vector<FamilyKind> FamilyKinds() const;
 
   // Writes what is queued, takes no more work, ends the threads; then, for a clean shutdown, Sync
-  // fsyncs segments and WAL, flushes a long WAL away until `deadline`, and writes the OPTIONS file
-  // unless segments are left; then Release lets go of the database, which closes with the last
-  // iterator on it.
+  // fsyncs segments and WAL, flushes a long WAL away until `deadline`, and writes the OPTIONS file;
+  // then Release lets go of the database, which closes with the last iterator on it.
   // REQUIRES: Stop and Release come before the last reference goes, which may be that of a
   // completion on one of those threads; nothing is called after Release.
   void Stop();
@@ -118,6 +119,10 @@ class Store {
   Result<std::shared_ptr<ProducerCache>> RecoverSegments(const format::PartitionRef& ref,
                                                          const std::shared_ptr<Family>& family,
                                                          Replication replication);
+  // Instead of that and of opening any partition, after BeginShutdown: has RocksDB ingest them. An
+  // error, after all others are done, for a partition that lacks records below `ended_at`.
+  using EndedAt = std::function<Offset(const format::PartitionRef&)>;
+  Status IngestIntactSegments(Replication replication, const EndedAt& ended_at);
   // From its return on, and as long as what it returns lives, RocksDB has all of this partition, or
   // of all partitions. Their writes wait for a moment. Blocks.
   using WithoutSegments = std::shared_ptr<void>;
@@ -203,8 +208,12 @@ class Store {
   Status OpenSegments();
   Status WaitForGroup();
   Status FlushForRestart(TimePoint deadline);
+  Status RecoverIntactSegments(const format::PartitionRef& ref,
+                               const std::shared_ptr<Family>& family, Replication replication,
+                               Offset ended_at);
   Status FindUnusableSegment() const;
-  void WriteOptionsFile();
+  void RemoveOptionsFiles() const;
+  Status WriteOptionsFile() const;
 
   const StoreOptions options_;
   const std::shared_ptr<StoreCounters> counters_ = std::make_shared<StoreCounters>();

@@ -3,11 +3,11 @@
 #include <ranges>
 
 #include "engine/base/rocks_status.h"
-#include "engine/base/rocksdb_releases.h"
 #include "engine/database/file_cut.h"
 #include "engine/database/partition_reader.h"
 #include "engine/repair/table_scan.h"
 #include "engine/rocks/rocks_options.h"
+#include "engine/rocks/rocksdb_releases.h"
 #include "engine/segment/segment_scan.h"
 #include "engine/set_aside/entry_directory.h"
 #include "engine/state/read_fact.h"

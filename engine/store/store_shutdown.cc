@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "engine/base/rocks_status.h"
+#include "engine/files/small_files.h"
 #include "engine/segment/segment_journal.h"
 #include "engine/store/store.h"
 
@@ -89,8 +90,10 @@ Status Store::Sync(TimePoint deadline) {
   // A shutdown that has lost records is not a clean one.
   GNEISS_RETURN_IF_ERROR(FindUnusableSegment());
   GNEISS_RETURN_IF_ERROR(std::move(synced));
-  // It takes seconds for thousands of partitions, and serves tools that do not see segments.
-  if (CountSegmentedPartitions() == 0) WriteOptionsFile();
+  if (const Status written = WriteOptionsFile(); !written) {
+    LOG(WARNING) << "no OPTIONS file store=" << options_.path.string()
+                 << " error=" << written.error().detail;
+  }
   return {};
 }
 
@@ -113,18 +116,41 @@ Status Store::FlushForRestart(TimePoint deadline) {
   return FromRocks(db().Flush(rocksdb::FlushOptions(), state_->handle()), "flush the checkpoints");
 }
 
-// For stock tools, which take a family's options from there. RocksDB writes the file when an option
-// is set, so one is set to what it is.
-void Store::WriteOptionsFile() {
-  const std::size_t unchanged = db().GetOptions(state_->handle()).write_buffer_size;
-  database_->file_system().AllowOptionsFiles(true);
-  const rocksdb::Status status =
-      db().SetOptions(state_->handle(), {{"write_buffer_size", std::to_string(unchanged)}});
-  database_->file_system().AllowOptionsFiles(false);
-  if (!status.ok()) {
-    LOG(WARNING) << "no OPTIONS file store=" << options_.path.string()
-                 << " error=" << status.ToString();
+std::vector<FamilyKind> Store::FamilyKinds() const {
+  std::vector<FamilyKind> kinds;
+  kinds.push_back({db().GetOptions(), {rocksdb::kDefaultColumnFamilyName}});
+  kinds.push_back({db().GetOptions(state_->handle()), {state_->name()}});
+  const std::vector<std::shared_ptr<Family>> families = PartitionFamilies();
+  if (families.empty()) return kinds;
+  kinds.push_back({db().GetOptions(families.front()->handle()), {}});
+  for (const auto& family : families) kinds.back().names.push_back(family->name());
+  return kinds;
+}
+
+void Store::RemoveOptionsFiles() const {
+  std::error_code error;
+  std::vector<std::filesystem::path> files;
+  for (const auto& entry : std::filesystem::directory_iterator(options_.path, error)) {
+    if (entry.path().filename().string().starts_with("OPTIONS-")) files.push_back(entry.path());
   }
+  for (const std::filesystem::path& file : files) std::filesystem::remove(file, error);
+}
+
+// For stock tools, which take the column families and their options from there.
+Status Store::WriteOptionsFile() const {
+  std::vector<FamilyKind> kinds = FamilyKinds();
+  // A tool that opens a database for writing has to name all of its families.
+  std::vector<std::string> names;
+  GNEISS_RETURN_IF_ERROR(FromRocks(
+      rocksdb::DB::ListColumnFamilies(db().GetDBOptions(), options_.path, &names), "list them"));
+  std::erase_if(names, [&](const std::string& name) {
+    return name == rocksdb::kDefaultColumnFamilyName || name == state_->name();
+  });
+  if (kinds.size() == 2) kinds.push_back({FamilyOptions(), {}});
+  kinds.back().names = std::move(names);
+  GNEISS_ASSIGN_OR_RETURN(const std::string text, OptionsText(db().GetDBOptions(), kinds));
+  RemoveOptionsFiles();
+  return ReplaceSmallFile(options_.path / kOptionsFile, text);
 }
 
 void Store::Release() {

@@ -15,6 +15,7 @@
 #include "engine/base/rocks_status.h"
 #include "engine/repair/cut_manifest.h"
 #include "engine/repair/repair.h"
+#include "engine/rocks/rocksdb_releases.h"
 #include "engine/stores/descriptors.h"
 #include "protocol/base/process_limits.h"
 #include "protocol/base/process_memory.h"
@@ -46,7 +47,7 @@ constexpr std::size_t kMemtableBytesLeast = std::size_t{8} << 10;
 // A tenth of what a disk can do, all stores together.
 constexpr std::size_t kFlushedPerSecond = 100;
 constexpr std::chrono::seconds kFlushIntervalMax{100};
-constexpr std::size_t kMemoryOfPartition = std::size_t{32} << 10;
+constexpr std::size_t kMemoryOfPartition = (std::size_t{32} << 10) + kFamilyBytesAdded;
 constexpr std::size_t kMemoryOfOpenFile = std::size_t{8} << 10;
 constexpr int kOpenFilesLeast = 64;
 // Each holds a mapping or two, besides those of RocksDB's files (descriptors.cc).

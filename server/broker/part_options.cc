@@ -14,6 +14,7 @@
 #include "server/config/coordinator_keys.h"
 #include "server/config/disk_keys.h"
 #include "server/config/properties.h"
+#include "server/net/listening_sockets.h"
 
 namespace gneiss::server {
 namespace {
@@ -97,7 +98,7 @@ ListenerOptions ListenerOptionsOf(const BrokerConfig& config, const ListenerConf
           .advertised = AdvertisedFor(config, listen),
           .host_gateway = config.host_gateway,
           .backlog = IfGiven(config, "socket.listen.backlog.size", config.socket_listen_backlog)
-                         .value_or(SOMAXCONN),
+                         .value_or(kListenBacklog),
           .send_buffer_bytes =
               IfGiven(config, "socket.send.buffer.bytes", config.socket_send_buffer_bytes),
           .receive_buffer_bytes =
@@ -118,6 +119,9 @@ engine::EngineOptions EngineOptionsOf(const BrokerConfig& config, const MemoryPl
   options.cleaner = CleanerOptionsOf(config);
   options.is_in_cluster = config.quorum.has_value();
   Properties(config.static_values).Read(kSkipLostRecordsKey, options.skips_lost_records);
+  std::int64_t idle_ms = 2000;
+  Properties(config.static_values).Read(kIdleFlushKey, idle_ms);
+  if (idle_ms > 0) options.segments.idle_time = std::chrono::milliseconds(idle_ms);
   // Each has a committer thread. Beyond eight, more stores mostly make smaller group commits.
   options.stores_min =
       std::clamp<std::size_t>(UsableCores() / 2, 1, std::max<std::size_t>(8, UsableCores() / 4));

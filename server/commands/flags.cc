@@ -137,7 +137,8 @@ const std::vector<CommandInfo>& Commands() {
        {"to", "data_dir", "config", "set"}},
       {"flush",
        kFlush,
-       "flush                    let RocksDB's own tools see all records of a running broker",
+       "flush                    let RocksDB's own tools see all records of a broker, running or "
+       "not",
        {"data_dir", "config", "set"}},
       {"repair",
        kRepair,

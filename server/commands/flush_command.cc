@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/commands/flush_command.h"
 
+#include "engine/stores/offline_flush.h"
 #include "server/broker/data_at_start.h"
+#include "server/commands/data_owner.h"
 #include "server/net/http/control_client.h"
 #include "server/net/http/http_json.h"
 
@@ -11,8 +13,8 @@ Status FlushBroker(BrokerConfig config) {
   GNEISS_ASSIGN_OR_RETURN(const engine::FoundData found, FindDataOf(config));
   const Result<HttpResponse> response = AskBroker(found.metadata_dir, "POST", "/flush");
   if (!response && response.error().code == Errc::kNotFound) {
-    return Fail(Errc::kNotFound, "No broker runs on " + found.metadata_dir.string() +
-                                     ": start the broker first, or use gneiss-ldb.");
+    GNEISS_RETURN_IF_ERROR(BecomeOwnerOf(found.metadata_dir));
+    return engine::FlushStoppedStores(config.log_dirs, found.metadata_dir);
   }
   if (!response) return std::unexpected(response.error());
   if (response->status == 200) return {};

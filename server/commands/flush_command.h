@@ -6,8 +6,8 @@
 
 namespace gneiss::server {
 
-// `gneiss flush`: has the broker that runs on these directories hand all of its segments to
-// RocksDB. An error is one sentence.
+// `gneiss flush`: has RocksDB ingest all segments in these directories, whether or not their broker
+// runs. An error is one sentence.
 Status FlushBroker(BrokerConfig config);
 
 }  // namespace gneiss::server

@@ -288,6 +288,8 @@ ConfigKey BrokerKeyOf(std::string_view name) {
     const char* const allowed = name == kStallTimeoutKey ? "1000.." : "0..";
     return {.name = name, .type = ConfigType::kLong, .allowed = allowed, .dynamic = false};
   }
+  if (name == kIdleFlushKey)
+    return {.name = name, .type = ConfigType::kInt, .allowed = "0..", .dynamic = false};
   if (name == kSkipLostRecordsKey)
     return {.name = name, .type = ConfigType::kBoolean, .dynamic = false};
   if (name == kLogFormatKey.name) return kLogFormatKey;

@@ -32,7 +32,7 @@ constexpr std::string_view kUnlistedKeys[] = {
     kScanIntervalKey,       kLogFormatKey.name,
     kSeedFormatKey,         kConsoleLogicalTypesKey,
     kSkipLostRecordsKey,    kCoordinatorMemoryKey,
-    kHistoryAnonymousKey};
+    kHistoryAnonymousKey,   kIdleFlushKey};
 
 // What Kafka 2.8 and 3.9 have and Kafka 4.4 has not, besides zookeeper.*.
 constexpr std::string_view kFormerKeys[] = {

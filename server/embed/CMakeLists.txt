@@ -14,6 +14,9 @@ target_link_libraries(gneiss_embed PRIVATE gneiss_server
 target_link_options(gneiss_embed PRIVATE
   LINKER:--version-script=${CMAKE_CURRENT_SOURCE_DIR}/exports.map
   LINKER:--gc-sections,--as-needed,-z,nodelete)
+if(GNEISS_CONDA)  # a linker with a sysroot does not find our libraries by their RPATH
+  target_link_options(gneiss_embed INTERFACE LINKER:--allow-shlib-undefined)
+endif()
 gneiss_use_headers(gneiss_embed libraries gneiss_server)
 set_target_properties(gneiss_embed PROPERTIES
   OUTPUT_NAME gneiss EXPORT_NAME engine VERSION ${PROJECT_VERSION} SOVERSION 0
@@ -35,4 +38,7 @@ if(GNEISS_TESTS AND NOT GNEISS_SANITIZE)
   add_test(NAME installed_library
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/installed_test.sh ${PROJECT_BINARY_DIR} ${CMAKE_CXX_COMPILER})
   set_tests_properties(installed_library PROPERTIES TIMEOUT 300)
+  if(GNEISS_CONDA)  # the example needs the environment's libstdc++
+    set_property(TEST installed_library PROPERTY ENVIRONMENT LDFLAGS=-Wl,-rpath,${GNEISS_CONDA}/lib)
+  endif()
 endif()

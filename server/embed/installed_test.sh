@@ -14,12 +14,15 @@ cmake --install "$build" --component library --prefix "$work/prefix"
 cmake -S "$example" -B example -DCMAKE_PREFIX_PATH="$work/prefix" -DCMAKE_CXX_COMPILER="$2"
 cmake --build example
 
-# The library exports one function, so it replaces nothing of RocksDB's. Nor does the plugin.
+# The library replaces nothing of RocksDB's for other databases. Nor does the plugin.
 exports() { nm --dynamic --defined-only --demangle --format=just-symbols "$1" | cut -d'(' -f1; }
-[ "$(exports "$(find prefix -name libgneiss.so)")" = gneiss::embed::Database::Open ]
+exported=$(exports "$(find prefix -name libgneiss.so)" | grep -vx rocksdb::DBImpl::WriteOptionsFile)
+[ "$exported" = gneiss::embed::Database::Open ]
 replacements() { exports "$1" | grep -cE '^rocksdb::(port|crc32c)::' || true; }
 [ "$(replacements "$build/bin/gneiss")" != 0 ]
-[ "$(replacements "$build/lib/libgneiss_rocksdb_plugin.so")" = 0 ]
+for library in "$build"/lib/{libgneiss_rocksdb_plugin.so,gneiss/plugin-rocksdb-*.so}; do
+  [ "$(exports "$library")" = register_gneiss ]
+done
 
 written=$'0 cellar=11.5\n1 attic=23.0'
 [ "$(example/readings data)" = "$written" ]

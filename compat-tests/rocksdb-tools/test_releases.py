@@ -1,0 +1,60 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Two builds with different releases of RocksDB. COMPAT_OTHER_BUILD_DIR is the second."""
+
+import itertools
+import os
+import pathlib
+import subprocess
+import tempfile
+import unittest
+from unittest import mock
+
+from test_tools import BUILD, LDBS, OTHER_BUILD, WORK, families_of, run, stopped
+
+
+def keys_and_values(ldb: str, database: pathlib.Path) -> dict[str, list[str]]:
+    """Releases differ in what they print between the two."""
+    scan = [ldb, f"--db={database}", "--hex", "scan"]
+    return {
+        family: [one for one in run(*scan, f"--column_family={family}").split() if "0x" in one]
+        for family in families_of(database)
+    }
+
+
+class ReleasesTest(unittest.TestCase):
+    def test_data_go_both_ways_and_each_ldb_reads_them(self) -> None:
+        link = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir=WORK)), "gneiss")
+        self.enterContext(mock.patch.dict(os.environ, COMPAT_BROKER=str(link)))
+
+        def use(build: str) -> None:
+            link.unlink(missing_ok=True)
+            link.symlink_to(f"{build}/bin/gneiss")
+
+        orders = itertools.permutations((BUILD, OTHER_BUILD))
+        for (first, second), size, state in itertools.product(
+            orders, (1, 3), ("stopped", "killed")
+        ):
+            use(first)
+            with self.subTest(f"{first}, {size}, {state}"), stopped(size, state) as data:
+                for build in (second, first):
+                    for database in data.databases:
+                        read = keys_and_values(LDBS["ldb"], database)
+                        self.assertEqual(read, keys_and_values(LDBS["other-ldb"], database))
+                    use(build)
+                    data.start(follows_remedy=False)
+                    data.check_records()
+                    data.model.write_round()
+                    data.end(state)
+                data.start(follows_remedy=False)
+                data.check()
+
+    def test_the_plugin_says_that_it_is_in_another_release(self) -> None:
+        for build, ldb in ((BUILD, "other-ldb"), (OTHER_BUILD, "ldb")):
+            done = subprocess.run(
+                [LDBS[ldb], "--version"],
+                env=os.environ | {"LD_PRELOAD": f"{build}/lib/libgneiss_rocksdb_plugin.so"},
+                capture_output=True,
+                text=True,
+                check=True,
+            )
+            self.assertIn("gneiss plugin: it was built for RocksDB", done.stderr)
