@@ -1,4 +1,8 @@
 cmake_minimum_required(VERSION 3.25)
+if(PROJECT_NAME STREQUAL "rocksdb" AND "gneiss" IN_LIST PLUGINS)
+  include(cmake/GneissAsRocksDbPlugin.cmake)
+  return()
+endif()
 include(cmake/GneissDefaults.cmake)
 project(gneiss VERSION 0.6.0 LANGUAGES C CXX)
 
@@ -40,6 +44,7 @@ if(GNEISS_TESTS)
   add_test(NAME run_tests_test
     COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/run_tests_test.py)
   foreach(test cmake/build_scripts_test packaging/install_deps_test compat-tests/harness/packages_test
+               packaging/conda/vendor_test
                cmake/retry_test cmake/release_check_test compat-tests/run_compat_test docs/links_test)
     cmake_path(GET test FILENAME name)
     add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -P ${PROJECT_SOURCE_DIR}/${test}.py)
@@ -88,13 +93,16 @@ if(GNEISS_TESTS)
             $<TARGET_FILE:print_settings> --check)
   add_test(NAME dashboard_and_alerts
     COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/packaging/monitoring/monitoring_test.py)
-  add_test(NAME image_has_the_libraries
-    COMMAND ${PROJECT_SOURCE_DIR}/packaging/library_packages_test.sh $<TARGET_FILE:gneiss>
-            $<TARGET_FILE:gneiss-tools> $<TARGET_FILE:gneiss-ldb> $<TARGET_FILE:gneiss-sst-dump>)
-  set_tests_properties(image_has_the_libraries PROPERTIES SKIP_RETURN_CODE 77)
-  add_test(NAME packages COMMAND ${PROJECT_SOURCE_DIR}/packaging/package_test.sh ${PROJECT_BINARY_DIR})
-  set_tests_properties(packages PROPERTIES SKIP_RETURN_CODE 77 COST 30)
-  gneiss_sanitized_test(packages)
+  if(NOT GNEISS_CONDA)  # they are about Debian's packages
+    add_test(NAME image_has_the_libraries
+      COMMAND ${PROJECT_SOURCE_DIR}/packaging/library_packages_test.sh $<TARGET_FILE:gneiss>
+              $<TARGET_FILE:gneiss-tools> $<TARGET_FILE:gneiss-ldb> $<TARGET_FILE:gneiss-sst-dump>)
+    set_tests_properties(image_has_the_libraries PROPERTIES SKIP_RETURN_CODE 77)
+    add_test(NAME packages
+      COMMAND ${PROJECT_SOURCE_DIR}/packaging/package_test.sh ${PROJECT_BINARY_DIR})
+    set_tests_properties(packages PROPERTIES SKIP_RETURN_CODE 77 COST 30)
+    gneiss_sanitized_test(packages)
+  endif()
   if(NOT GNEISS_SANITIZE)  # the plugin is preloaded into programs without the sanitizer
     add_test(NAME on_disk_format_page
       COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/docs/on_disk_format_test.py

@@ -10,13 +10,15 @@
 # docs/building.md describes the variables JOBS, DEPS, UNITY and ONLY.
 
 SHELL := /bin/bash
+# They exist only in a build from environment.yml (packaging/install_deps.sh).
+export PATH := $(CURDIR)/build/conda/bin:$(CURDIR)/build/rocksdb-tools:$(PATH)
 # Each command asks anew: an earlier one may have waited for a build that held memory.
 JOBS ?= $$(cmake/jobs.sh)
 UNITY ?= $(or $(shell sed -n 's/^GNEISS_UNITY:STRING=//p' build/CMakeCache.txt 2>/dev/null),large)
 ONLY ?=
 RUN_FLAGS ?=
 # The console's port, or any free one if that is in use.
-HTTP_FLAG = --http_address=127.0.0.1:$(shell python3 -c \
+HTTP_FLAG = --http_address=127.0.0.1:$$(python3 -c \
   'import socket; socket.create_server(("127.0.0.1", 9644))' 2>/dev/null && echo 9644 || echo 0)
 CLUSTER_FLAGS ?=
 BENCH_FLAGS ?=
@@ -28,7 +30,7 @@ MINUTES ?= 150
 # Warnings are errors with CI's system and compiler; others may have warnings of their own. All
 # targets agree on this, or `make test` would compile the broker again after `make run`.
 WERROR ?= $(shell . /etc/os-release && [ "$$ID $$VERSION_ID $$HOSTTYPE" = "debian 12 x86_64" ] \
-  && [ $(origin CXX) = default ] && echo ON || echo OFF)
+  && [ $(origin CXX) = default ] && [ ! -L build/conda ] && echo ON || echo OFF)
 # To start sooner, libraries off the record path are not optimized, except for what is shipped or
 # measured. A build directory that is fully optimized stays so.
 OPTIMIZE_ALL ?= $(if $(or $(filter build build-raft package bench,$(MAKECMDGOALS)), \
@@ -52,7 +54,7 @@ PROGRAMS = gneiss $(TOOLS)
 SOURCES = $(shell git ls-files '*.cc' '*.h')
 
 .PHONY: run build package test test-long compat soak bench format lint asan tsan fuzz docs clean \
-  asan-short tsan-short cluster build-raft deps-build deps-test deps-long package-native \
+  asan-short tsan-short cluster build-raft deps-build deps-test deps-long package-native package-fallback \
   package-arm64 sysroot-arm64 test-arm64 deps-sanitizers build-broker build-test build-test-long \
   build-asan-short build-tsan-short build-asan build-tsan deps-gate build-test-gate test-gate \
   build-test-arm64 release-check stalls $(SOAK_PARTS)
@@ -94,9 +96,14 @@ package: $(if $(filter-out $(shell dpkg --print-architecture 2>/dev/null) $(shel
   package-$(ARCH),package-native)
 
 package-native: build-raft
+	[ -L build/conda ] || cpack --config build/CPackConfig.cmake -B build/packages
+	$(BUILD_ENV) JOBS=$(JOBS) packaging/conda/package.sh || { [ $$? = 3 ] && $(MAKE) package-fallback; }
+
+# Without conda, or with DEPS=no.
+package-fallback:
 	@packaging/install_deps.sh package
-	cpack --config build/CPackConfig.cmake -B build/packages
 	packaging/testing/build_packages.py
+	@echo "These packages are NOT portable: the tar.gz needs this system's libraries, and the wheel and the jar its glibc."
 
 sysroot-arm64:
 	@packaging/install_deps.sh build raft package test arm64

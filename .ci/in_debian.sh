@@ -4,6 +4,8 @@
 # a copy of the working tree: in_debian.sh trixie make test. It needs root and mmdebstrap.
 # The system is in DEBIAN_ROOT, by default build-CODENAME. It keeps its packages and build
 # directories between calls, so a long build can be split into steps. Delete it to start afresh.
+# With ROOTLESS=1 a user without root or sudo runs the command, and has this machine's micromamba.
+# That system is in build-CODENAME-rootless.
 set -euo pipefail
 if [ $# -lt 2 ] || [[ ! $1 =~ ^[a-z]+$ ]]; then
   echo "usage: $0 CODENAME COMMAND..." >&2 && exit 2
@@ -12,21 +14,16 @@ fi
 codename=$1
 shift
 source=$(realpath "$(dirname "$0")/..")
-home=$(realpath -m "${DEBIAN_ROOT:-$source/build-$codename}")
+home=$(realpath -m "${DEBIAN_ROOT:-$source/build-$codename${ROOTLESS:+-rootless}}")
 root=$home/system
 mkdir -p "$home"
 exec 9>"$home/lock"
 flock 9
 
-# With this machine's apt sources and settings. An interrupted installation is not reused.
+# An interrupted installation is not reused.
 if [ ! -d "$root" ]; then
-  . /etc/os-release
   rm -rf --one-file-system "$root.partial"
-  apt-config dump | sed -nE '/^Acquire::(https?::|Check-)/p' >"$home/apt.conf"
-  apt-get indextargets --format 'deb $(SITE) $(RELEASE) $(COMPONENT)' \
-    'Created-By: Packages' 'Origin: Debian' | sed "s/ $VERSION_CODENAME/ $codename/" | sort -u |
-    unshare --mount mmdebstrap --quiet --variant=minbase --include=make --format=directory \
-      --aptopt="$home/apt.conf" --dpkgopt=force-unsafe-io "$codename" "$root.partial" -
+  "$source/.ci/debian_root.sh" "$codename" "$root.partial" --variant=minbase --include=make
   # Packages start no services.
   printf '#!/bin/sh\nexit 101\n' | install /dev/stdin "$root.partial/usr/sbin/policy-rc.d"
   mv "$root.partial" "$root"
@@ -39,6 +36,7 @@ done
 
 # Files keep their times, so only what has changed is compiled again. The linters ask git for them.
 tree=$root/gneiss
+export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=safe.directory GIT_CONFIG_VALUE_0=$tree
 git init --quiet "$tree"
 (cd "$tree" && git ls-files -z | xargs -0r rm -f --)
 git -C "$source" ls-files -z --cached --others --exclude-standard |
@@ -46,10 +44,19 @@ git -C "$source" ls-files -z --cached --others --exclude-standard |
   tar -C "$tree" -x --no-same-owner
 git -C "$tree" add --all
 
+user=0 user_home=/root
+if [ -n "${ROOTLESS:-}" ]; then
+  user=1000 user_home=/home/user
+  grep -q ^user: "$root/etc/passwd" || chroot "$root" useradd --create-home --uid=$user user
+  install "$(command -v micromamba)" "$root/usr/bin/"
+  cp -L --parents /etc/ssl/certs/ca-certificates.crt "$root"
+  find "$tree" ! -uid $user -exec chown -h $user:$user {} +
+fi
+
 # The mounts are private, and end with the command. The root is one too, for tests that unshare.
 unshare --mount --propagation private bash -ec '
   mount --bind "$0" "$0"
   for path in /dev /proc /sys; do mount --rbind $path "$0$path"; done
-  exec chroot "$0" "$@"' "$root" \
-  env -i -C /gneiss HOME=/root LANG=C.UTF-8 PATH=/usr/sbin:/usr/bin ${JOBS:+"JOBS=$JOBS"} \
+  exec chroot --userspec="$1:$1" "$0" "${@:2}"' "$root" $user \
+  env -i -C /gneiss HOME=$user_home LANG=C.UTF-8 PATH=/usr/sbin:/usr/bin ${JOBS:+"JOBS=$JOBS"} \
   PIP_CERT=/etc/ssl/certs/ca-certificates.crt "$@" 9>&-

@@ -1,6 +1,6 @@
 # Load on any Kafka broker, for the comparisons.
 add_executable(broker_bench broker_bench.cc load_clients.cc)
-target_link_libraries(broker_bench PRIVATE gflags rdkafka)
+target_link_libraries(broker_bench PRIVATE gflags ${GNEISS_RDKAFKA})
 
 add_executable(raw_load
   raw_load/connection.cc raw_load/main.cc raw_load/produce_requests.cc raw_load/producers.cc

@@ -1,9 +1,12 @@
-# Everything comes from packages of Debian 12 or 13; the Makefile installs them. Libraries from
-# elsewhere are found through CMAKE_PREFIX_PATH.
+# Everything comes from Debian's packages or from environment.yml; the Makefile installs it. Libraries
+# from elsewhere are found through CMAKE_PREFIX_PATH.
 
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 find_package(Threads REQUIRED)
-set(Boost_USE_STATIC_LIBS ON)  # the programs need no Boost package at run time
+link_libraries(pthread ${CMAKE_DL_LIBS})  # part of the C library only since glibc 2.34
+if(NOT GNEISS_CONDA)  # which has no archives
+  set(Boost_USE_STATIC_LIBS ON)  # the programs need no Boost package at run time
+endif()
 find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS url)
 find_package(gflags REQUIRED)
 find_package(glog REQUIRED)
@@ -18,10 +21,11 @@ find_library(GNEISS_ISAL isal REQUIRED)
 find_library(GNEISS_RE2 re2 REQUIRED)
 find_library(GNEISS_YAML yaml REQUIRED)
 find_library(GNEISS_PROTOBUF protobuf REQUIRED)
-find_library(GNEISS_PROTOBUF_STATIC libprotobuf.a REQUIRED)
+find_library(GNEISS_PROTOBUF_STATIC NAMES libprotobuf.a protobuf NAMES_PER_DIR REQUIRED)
 if(GNEISS_TESTS)
   find_package(GTest REQUIRED)
   find_package(benchmark REQUIRED)
+  find_library(GNEISS_RDKAFKA rdkafka REQUIRED)
 endif()
 
 # For all targets, since precompiled headers have to see the same copy as the sources. A missing

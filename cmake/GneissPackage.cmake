@@ -10,10 +10,15 @@ install(CODE "
     COMMAND_ERROR_IS_FATAL ANY)"
   COMPONENT programs)
 install(TARGETS gneiss_rocksdb_plugin LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT programs)
+install(TARGETS gneiss_plugin_part
+  LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR}/gneiss COMPONENT programs)
 if(TARGET gneiss_raft)
   set(notices ${PROJECT_BINARY_DIR}/THIRD_PARTY_NOTICES)
+  if(GNEISS_CONDA)
+    set(go_and_module ${GNEISS_CONDA}/bin/go ${PROJECT_BINARY_DIR}/raft-module)
+  endif()
   add_custom_command(OUTPUT ${notices}
-    COMMAND ${PROJECT_SOURCE_DIR}/packaging/go_notices.sh > ${notices}.new
+    COMMAND ${PROJECT_SOURCE_DIR}/packaging/go_notices.sh ${go_and_module} > ${notices}.new
     COMMAND ${CMAKE_COMMAND} -E rename ${notices}.new ${notices}
     DEPENDS packaging/go_notices.sh gneiss_raft ${GNEISS_RAFT_LIBRARY})
   add_custom_target(go_notices ALL DEPENDS ${notices})
@@ -35,8 +40,9 @@ install(FILES packaging/gneiss.service
 install(FILES packaging/server.properties
   DESTINATION /etc/gneiss COMPONENT system EXCLUDE_FROM_ALL)
 
-if(NOT PROJECT_IS_TOP_LEVEL)
-  return()  # packages are those of the project that adds this one
+# Packages are those of a project that adds this one, or of packaging/conda/package.sh.
+if(NOT PROJECT_IS_TOP_LEVEL OR GNEISS_CONDA)
+  return()
 endif()
 set(CPACK_GENERATOR DEB TGZ)
 set(CPACK_PACKAGE_VENDOR "Gneiss")

@@ -11,7 +11,8 @@ if [ "$1" = --stop ]; then
   exit
 fi
 dir=$(cd "$1" && pwd)
-build=("$(cd "$(dirname "$0")" && pwd)/with_lock.sh" "$dir" cmake --build "$dir" -j "$2" --target "${@:3}")
+build=("$(cd "$(dirname "$0")" && pwd)/with_lock.sh" "$dir" "$(type -P cmake)" --build "$dir" -j "$2"
+  --target "${@:3}")
 log=$dir/tools.log
 
 for target in "${@:3}"; do

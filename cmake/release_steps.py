@@ -7,6 +7,8 @@ from collections.abc import Iterator
 
 LAST_RELEASE = "fbe3659e"
 TRIXIE = ".ci/in_debian.sh trixie"
+ROOTLESS = f"ROOTLESS=1 {TRIXIE}"
+IN_CONDA = "PATH=$PWD/build-conda/bin:$PWD/build-portable/rocksdb-tools:$PATH"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -28,12 +30,24 @@ BUILDS = [
     Step("last-release", 10, f".ci/last_release.sh build {LAST_RELEASE} ../old"),
     Step("trixie-programs", 15, f"{TRIXIE} make build-broker"),
     Step("trixie-tests", 15, f"{TRIXIE} make build-test"),
+    Step("rootless-programs", 15, f"{ROOTLESS} make build-broker"),
+    Step("rootless-tests", 15, f"{ROOTLESS} make build-test"),
+    Step("portable", 20, "make package && cmake -B build -DGNEISS_TESTS=ON"),
+    Step(
+        "portable-tests",
+        15,
+        "packaging/conda/install.sh build raft package test && "
+        f"{IN_CONDA} cmake -B build-portable -DGNEISS_TESTS=ON && "
+        f"{IN_CONDA} cmake --build build-portable -j $(cmake/jobs.sh) "
+        "--target all long_test_programs",
+    ),
     Step("arm64-packages", 22, "make package ARCH=arm64"),
     Step("arm64-tests", 10, "make build-test-arm64"),
 ]
 INSTALLED = ("install",)
 OPTIMIZED = (*INSTALLED, "programs", "tests")
 WITH_LAST_RELEASE = (*OPTIMIZED, "last-release")
+WITH_PORTABLE = (*OPTIMIZED, "portable", "portable-tests")
 
 # The entries of `make test-long`. Each belongs to the first group that matches its name.
 GROUPS = {
@@ -49,6 +63,11 @@ PODMAN = ".ci/with_podman.sh "
 CASES_MAY_SKIP = "GNEISS_ALLOWED_SKIPS=.ci/allowed_skips_instrumented.txt"
 MANY_CORES = "GNEISS_CORES=32"
 SUITE = "compat-tests/run_compat.py"
+# The long entries that depend most on RocksDB's behaviour.
+STORAGE_ENTRIES = (
+    "engine_fault_injection_test",
+    "compat_(crash|damage|released|rocksdb_tools|test_packages|cluster_bad_disks|file_systems_.*)",
+)
 
 
 def step_of(entry: str) -> str:
@@ -86,6 +105,13 @@ def _soak(part: str, minutes: int, variables: str = "") -> Step:
     return Step(f"soak-{part}", minutes, f"make soak-{part} {variables}", OPTIMIZED, True)
 
 
+def _both_commands(system: str) -> str:
+    return (
+        f"{system} .ci/try_make_run.sh; "
+        f"{system} env GNEISS_ALLOWED_SKIPS=.ci/allowed_skips.txt make test RETRIES=0"
+    )
+
+
 STEPS = [
     *_parts(4, Step("test", 8, "make test RETRIES=0", OPTIMIZED)),
     *_groups("long", f"{RUN_TESTS} --test-dir build -L long", OPTIMIZED),
@@ -120,9 +146,29 @@ STEPS = [
     Step(
         "debian-13",
         10,
-        f"{TRIXIE} .ci/smoke_test.py build/bin/gneiss; "
-        f"{TRIXIE} env GNEISS_ALLOWED_SKIPS=.ci/allowed_skips.txt make test RETRIES=0",
+        f"{TRIXIE} .ci/smoke_test.py build/bin/gneiss; {_both_commands(TRIXIE)}",
         (*INSTALLED, "trixie-programs", "trixie-tests"),
+    ),
+    Step(
+        "rootless",
+        10,
+        _both_commands(ROOTLESS),
+        (*INSTALLED, "rootless-programs", "rootless-tests"),
+    ),
+    Step("portable-packages", 8, f"{SUITE} portable", WITH_PORTABLE),
+    Step(
+        "rocksdb-releases",
+        20,
+        f"COMPAT_OTHER_BUILD_DIR=$PWD/build-portable {SUITE} rocksdb-tools -- "
+        "test_releases test_tools",
+        WITH_PORTABLE,
+    ),
+    Step(
+        "rocksdb-newest",
+        25,
+        f"{IN_CONDA} {RUN_TESTS} --test-dir build-portable {LONG_JOBS} "
+        f"-R '^({'|'.join(STORAGE_ENTRIES)})$'",
+        WITH_PORTABLE,
     ),
     Step(
         "arm64",

@@ -1,12 +1,14 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# install_deps.sh GROUP...: installs the packages of the groups below with apt. Does nothing, and
-# needs no root, when all are there or with DEPS=no. Of names that are joined by "|" it takes one
-# that is installed, or else the first that is offered.
-# After --list, it only prints those that are installed.
+# install_deps.sh GROUP...: installs the packages of the groups below with apt. Of names that are
+# joined by "|" it takes one that is installed, or else the first that is offered. Does nothing, and
+# needs no root, when all are there or with DEPS=no.
+# Where apt cannot be used or lacks packages, and with DEPS=conda, it installs environment.yml
+# instead. The link build/conda then selects that for the build, until `make clean` or DEPS=apt.
+# After --list, it only prints the Debian packages that are installed.
 set -euo pipefail
 
-boost='libboost-url1.83-dev|libboost-url1.81-dev|libboost-url1.88-dev'  # brings Boost's headers
+boost='libboost-url1.83-dev|libboost-url1.81-dev|libboost-url1.88-dev|libboost-url1.90-dev'  # and its headers
 jdk='openjdk-21-jdk-headless|openjdk-17-jdk-headless'
 build=(
   ca-certificates ccache cmake git "$boost"
@@ -57,7 +59,7 @@ arm64=(binutils-aarch64-linux-gnu clang-19 lld-19 qemu-user)
 
 only_lists=false
 if [ "${1:-}" = --list ]; then only_lists=true && shift; fi
-wanted=()
+groups=("$@") wanted=()
 for group in "$@"; do
   declare -n packages=$group
   wanted+=("${packages[@]}")
@@ -82,10 +84,30 @@ if $only_lists; then
   exit 0
 fi
 
-case ${DEPS:-yes} in
-  yes) ;;
+deps=${DEPS:-yes}
+here=${0%/*}
+build_dir=$here/../build
+
+# The libraries and the compiler are others now, so CMake has to look for them again.
+forget_configuration() { rm -rf "$build_dir"/{CMakeCache.txt,CMakeFiles,conda}; }
+
+# Only apt has the other groups; the tests that need them are skipped without.
+use_conda() {
+  "$here/conda/install.sh" "${groups[@]}" || return
+  if [ ! -L "$build_dir/conda" ]; then
+    forget_configuration
+    mkdir -p "$build_dir"
+    ln -s ../build-conda "$build_dir/conda"
+  fi
+  exit 0
+}
+
+case $deps in
+  yes) [ ! -L "$build_dir/conda" ] || use_conda || exit 1 ;;
+  conda) use_conda || exit 1 ;;
+  apt) [ ! -L "$build_dir/conda" ] || forget_configuration ;;
   no) exit 0 ;;
-  *) echo "DEPS=$DEPS is invalid: it must be yes or no" >&2 && exit 1 ;;
+  *) echo "DEPS=$DEPS is invalid: it must be yes, apt, conda or no" >&2 && exit 1 ;;
 esac
 
 missing=()
@@ -101,25 +123,42 @@ fail() {
   exit 1
 }
 
-command -v apt-get >/dev/null ||
-  fail "This system has no apt-get. Use docker build, or install its equivalents of:" "  ${missing[*]}"
+# without_apt REASON [LINE...]: takes conda-forge's packages, or else fails with these lines.
+without_apt() {
+  if [ "$deps" = yes ]; then
+    WHY="$1" use_conda || [ $? -eq 3 ] || exit 1
+    [ $# -gt 1 ] || exit 1
+    shift
+  fi
+  fail "$@"
+}
+
+command -v apt-get >/dev/null || without_apt "This system has no apt-get."
 sudo=()
 if [ "$(id -u)" -ne 0 ]; then
   if ! command -v sudo >/dev/null || ! sudo apt-get --version >/dev/null; then
     # `satisfy` takes alternatives, between which only a current package index can decide.
     list=$(printf '%s, ' "${missing[@]}")
-    fail "Packages are missing, and installing them needs root. Have an administrator run:" \
+    without_apt "Packages are missing, and apt needs root." "With root, this installs them:" \
       "  apt-get update && apt-get satisfy --no-install-recommends '${list%, }'"
   fi
   sudo=(sudo)
 fi
 # One unreachable source need not matter: another may have the packages.
 cause="Check apt's message above, and that this system offers them."
-"${sudo[@]}" apt-get update -q --error-on=any ||
+has_index=true
+if ! "${sudo[@]}" apt-get update -q --error-on=any; then
   cause="apt could not update its package index: check the network, and apt's sources and proxy."
+  has_index=false
+fi
+# Debian 12 and 13 have all of them, and apt-cache can take a second for each name.
+has_all=false
+if [ -r /etc/os-release ] && [[ $(. /etc/os-release && echo "$ID ${VERSION_ID:-}") = 'debian 1'[23] ]]; then
+  has_all=true
+fi
 chosen=() unavailable=()
 for names in "${missing[@]}"; do
-  if [[ $names != *'|'* ]]; then  # apt-cache can take a second for each name
+  if $has_all && [[ $names != *'|'* ]]; then
     chosen+=("$names")
   elif name=$(first_that is_offered "$names"); then
     chosen+=("$name")
@@ -127,7 +166,10 @@ for names in "${missing[@]}"; do
     unavailable+=("$names")
   fi
 done
-[ ${#unavailable[@]} -eq 0 ] || fail "Nothing was installed. Not available: ${unavailable[*]}" "$cause"
+if [ ${#unavailable[@]} -gt 0 ]; then
+  $has_index || fail "Nothing was installed. Not available: ${unavailable[*]}" "$cause"
+  without_apt "apt does not offer ${unavailable[*]}."
+fi
 echo "installing: ${chosen[*]}"
 "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends \
   "${chosen[@]}" || fail "Could not install: ${chosen[*]}" "$cause"

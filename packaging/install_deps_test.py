@@ -3,11 +3,12 @@
 """install_deps.sh on machines whose PATH has nothing but the scripts of a test."""
 
 import pathlib
+import shutil
 import subprocess
 import tempfile
 import unittest
 
-SCRIPT = pathlib.Path(__file__).resolve().with_name("install_deps.sh")
+ROOT = pathlib.Path(__file__).resolve().parents[1]
 DEBIAN = {
     "id": "echo 0",
     "env": 'shift; "$@"',
@@ -15,10 +16,19 @@ DEBIAN = {
     "apt_cache": "echo Candidate: 1",
     "apt_get": 'echo "ran $*"',
 }
+CONDA = 'echo "${0##*/} $*"; mkdir -p "$5/conda-meta"'
 
 
 class InstallDepsTest(unittest.TestCase):
-    def install(self, code: int, deps: str = "", **programs: str) -> str:
+    def setUp(self) -> None:
+        self.checkout = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (self.checkout / "packaging/conda").mkdir(parents=True)
+        for name in ("environment.yml", "packaging/install_deps.sh", "packaging/conda/install.sh"):
+            shutil.copy(ROOT / name, self.checkout / name)
+
+    def install(
+        self, code: int, deps: str = "", groups: str = "build test", **programs: str
+    ) -> str:
         """The output. A program with an empty script is missing."""
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         for name, script in (DEBIAN | programs).items():
@@ -26,8 +36,10 @@ class InstallDepsTest(unittest.TestCase):
                 program = folder / name.replace("_", "-")
                 program.write_text(f"#!/bin/sh\n{script}\n")
                 program.chmod(0o755)
+        for name in ("dirname", "ln", "mkdir", "realpath", "rm"):
+            (folder / name).symlink_to(str(shutil.which(name)))
         done = subprocess.run(
-            [SCRIPT, "build", "test"],
+            [self.checkout / "packaging/install_deps.sh", *groups.split()],
             env={"PATH": str(folder), "DEPS": deps},
             capture_output=True,
             text=True,
@@ -50,7 +62,7 @@ class InstallDepsTest(unittest.TestCase):
         self.assertEqual(self.install(0, id="echo 1000", dpkg_query="echo ok installed"), "")
 
     def test_own_libraries_need_no_apt(self) -> None:
-        self.assertIn("DEPS=no", self.install(1, apt_get=""))
+        self.assertIn("DEPS=no", self.install(1, "apt", apt_get=""))
         self.assertEqual(self.install(0, "no", apt_get=""), "")
         self.assertIn("DEPS=never is invalid", self.install(1, "never"))
 
@@ -61,6 +73,39 @@ class InstallDepsTest(unittest.TestCase):
 
     def test_one_unreachable_source_does_not_stop_the_installation(self) -> None:
         self.assertIn("ran install", self.install(0, apt_get='[ $1 != update ] && echo "ran $*"'))
+
+    def test_without_apt_and_conda_one_line_says_what_to_install(self) -> None:
+        self.assertRegex(self.install(1, apt_get=""), r"\A.*no apt-get. Install micromamba.*\n\Z")
+
+    def test_conda_takes_over_where_apt_cannot_install(self) -> None:
+        for lack in ({"apt_get": ""}, {"id": "echo 1000"}, {"apt_cache": "echo Candidate: none"}):
+            for name in ("micromamba", "mamba", "conda"):
+                self.setUp()
+                output = self.install(0, "", "build", **lack, **{name: CONDA})
+                self.assertRegex(output, f"{name} create .* conda-forge .* rocksdb=11")
+                self.assertNotIn("gtest", output)
+                self.assertTrue((self.checkout / "build/conda/conda-meta").is_dir())
+
+    def test_apt_comes_first(self) -> None:
+        self.assertNotIn("micromamba", self.install(0, micromamba=CONDA))
+
+    def test_a_build_stays_with_conda_until_apt_is_asked_for(self) -> None:
+        cache = self.checkout / "build/CMakeCache.txt"
+        cache.parent.mkdir()
+        cache.touch()
+        self.install(0, "conda", "build", conda=CONDA)
+        self.assertFalse(cache.exists())
+        cache.touch()
+        self.assertEqual(self.install(0, "", "build"), "")
+        self.assertRegex(self.install(0, "", "test", conda=CONDA), "install .*gtest=.* rocksdb=")
+        self.assertTrue(cache.exists())
+        self.assertIn("ran install", self.install(0, "apt"))
+        self.assertEqual(list(cache.parent.iterdir()), [])
+
+    def test_a_failed_installation_is_repeated(self) -> None:
+        self.assertIn("could not install", self.install(1, "conda", conda="exit 1"))
+        self.assertFalse((self.checkout / "build/conda").is_symlink())
+        self.assertIn("conda create", self.install(0, "conda", conda=CONDA))
 
 
 if __name__ == "__main__":

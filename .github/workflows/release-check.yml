@@ -28,6 +28,7 @@ jobs:
           - "soak-damage-.*"
           - "soak-(?!damage).*"
           - "image fetch-content debian-13 arm64"
+          - "rootless portable-packages rocksdb-.*"
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v4

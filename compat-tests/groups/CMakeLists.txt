@@ -2,4 +2,4 @@
 # The member on librdkafka; clients.py starts it.
 gneiss_test_program(compat_group_member LONG
   SOURCES member.cc ../librdkafka/client.cc
-  DEPS glog::glog Threads::Threads rdkafka)
+  DEPS glog::glog Threads::Threads ${GNEISS_RDKAFKA})

@@ -6,7 +6,11 @@ import platform
 import re
 import shutil
 import subprocess
+import sys
 from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "conda"))
+import vendor
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
@@ -52,12 +56,13 @@ def oldest_glibc(bundle: Path) -> int:
     files = [*(bundle / "bin" / name for name in PROGRAMS), *(bundle / "lib").iterdir()]
     versions = output("readelf", "--version-info", *files)
     glibc = max(map(int, re.findall(r"GLIBC_2\.(\d+)", versions)))
+    if list(bundle.glob("lib/libstdc++*")):
+        return glibc
     glibcxx = max(map(int, re.findall(r"GLIBCXX_3\.4\.(\d+)", versions)))
     return max(glibc, MANYLINUX_OF_GLIBCXX[glibcxx])
 
 
 def copy_licenses(library_files: list[Path], target: Path, root: Path) -> None:
-    shutil.copyfile(ROOT / "LICENSE", target / "gneiss")
     # A package may list under /lib what the loader finds under /usr/lib, and the reverse.
     patterns = [f"*/{file.parent.name}/{file.name}" for file in library_files]
     owners = output(
@@ -70,15 +75,26 @@ def copy_licenses(library_files: list[Path], target: Path, root: Path) -> None:
             shutil.copy(common, target)
 
 
+def assemble_portable(build_dir: Path, bundle: Path, environment: Path) -> None:
+    binaries = [Path(shutil.copy(build_dir / "bin" / name, bundle / "bin")) for name in PROGRAMS]
+    binaries.append(Path(shutil.copy(build_dir / "lib/gneiss/libgneiss_raft.so", bundle / "lib")))
+    shutil.copy(build_dir / "THIRD_PARTY_NOTICES", bundle / "licenses")
+    vendor.vendor(environment, binaries, bundle / "lib", bundle / "licenses")
+
+
 def assemble(bin_dir: Path, bundle: Path, system: System) -> None:
     """Fills the new directory `bundle` from the programs in `bin_dir`."""
     for name in ("bin", "lib", "licenses"):
         (bundle / name).mkdir(parents=True)
+    shutil.copy(HERE / "test-broker", bundle / "bin")
+    shutil.copyfile(ROOT / "LICENSE", bundle / "licenses/gneiss")
+    if environment := vendor.environment_of(bin_dir.parent):
+        assemble_portable(bin_dir.parent, bundle, environment)
+        return
     needed = system.libraries([bin_dir / name for name in PROGRAMS])
     for name, path in needed.items():
         shutil.copyfile(path, bundle / "lib" / name)
     copy_licenses(list(needed.values()), bundle / "licenses", system.root)
-    shutil.copy(HERE / "test-broker", bundle / "bin")
     programs = [bundle / "bin" / name for name in PROGRAMS]
     for program in programs:
         output(system.strip, "-o", program, bin_dir / program.name)

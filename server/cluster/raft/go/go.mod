@@ -1,0 +1,12 @@
+// For builds in a conda environment (CMakeLists.txt). The version is that of Debian 13.
+module gneiss/raft
+
+go 1.22
+
+require go.etcd.io/etcd/raft/v3 v3.5.16
+
+require (
+	github.com/gogo/protobuf v1.3.2 // indirect
+	github.com/golang/protobuf v1.5.4 // indirect
+	google.golang.org/protobuf v1.33.0 // indirect
+)
