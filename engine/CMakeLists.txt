@@ -45,7 +45,7 @@ gneiss_library(gneiss_engine_cold COLD
     base/sync_directory.cc cleaner/cleanable_range.cc cleaner/cleaner_pool.cc cleaner/log_cleaner.cc
     cleaner/throttle.cc clone/partition_cloner.cc database/database.cc database/file_cut.cc
     database/flush_gate.cc database/full_disk.cc database/left_files.cc database/log_check.cc
-    database/merge_failures.cc database/reduce_levels.cc files/current_file.cc
+    database/during_compaction.cc database/merge_failures.cc database/reduce_levels.cc files/current_file.cc
     files/foreign_changes.cc
     files/failed_sync.cc files/keep_damaged.cc files/manifest_scan.cc files/small_files.cc
     files/store_directories.cc files/synced_sizes.cc format/damage_format.cc

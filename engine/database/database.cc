@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "engine/base/rocks_status.h"
+#include "engine/database/during_compaction.h"
 #include "engine/database/flush_gate.h"
 #include "engine/database/left_files.h"
 #include "engine/database/log_check.h"
@@ -96,6 +97,7 @@ Result<std::shared_ptr<Database>> Database::Open(
   options.env = database->env_.get();
   options.info_log = std::make_shared<RocksLogger>(path.filename().string());
   options.listeners.push_back(std::make_shared<MergeFailures>());
+  options.listeners.push_back(NewCompactionStepListener());
   options.listeners.push_back(std::make_shared<RecoveryListener>(database->file_system_));
   options.listeners.push_back(database->env_->NewListener());
 

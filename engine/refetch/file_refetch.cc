@@ -3,7 +3,6 @@
 
 #include <glog/logging.h>
 #include <rocksdb/snapshot.h>
-#include <rocksdb/sst_file_reader.h>
 
 #include <algorithm>
 #include <future>
@@ -11,8 +10,9 @@
 
 #include "engine/base/rocks_status.h"
 #include "engine/database/batch_cursor.h"
-#include "engine/database/flush.h"
+#include "engine/database/during_compaction.h"
 #include "engine/files/keep_damaged.h"
+#include "engine/files/unreadable_table.h"
 #include "engine/format/lost_records.h"
 #include "engine/housekeeping/device_check.h"
 #include "engine/housekeeping/file_check.h"
@@ -75,11 +75,10 @@ void FileRefetch::FindInterrupted(const std::shared_ptr<RocksPartitionLog>& log)
   const std::vector<ReplicaReader> none;
   const FileRefetch refetch(log, none);
   if (refetch.family_ == nullptr) return;
-  // The damaged file, its replacement and the copy of its first batch; 0.5.0 had two replacements.
-  std::multiset<Offset> begins;
+  std::multiset<Offset> ends;  // the damaged file, and its replacement twice
   for (const Table& table : refetch.Tables()) {
-    if (begins.count(*begins.insert(table.first_key)) != 3) continue;
-    log->read_failures().Report(log->topic_partition(), table.first_key,
+    if (ends.count(*ends.insert(table.last_key)) != 3) continue;
+    log->read_failures().Report(log->topic_partition(), table.last_key,
                                 {Errc::kCorrupt, "a repair was interrupted at " + table.name});
   }
 }
@@ -245,8 +244,6 @@ Status FileRefetch::Swap(const Table& damaged) {
   if (!claim) return Fail(Errc::kWouldBlock, "a compaction is using the files");
   Status swapped = SetOption("disable_auto_compactions", "true");
   if (swapped) swapped = IngestAndDrop(damaged);
-  // So that RocksDB merges the replacement with the copy of its first batch.
-  if (swapped) swapped = SetOption("level0_file_num_compaction_trigger", "1");
   GNEISS_RETURN_IF_ERROR(SetOption("disable_auto_compactions", "false"));
   log_->ForgetSize();
   return swapped;
@@ -269,24 +266,6 @@ Status FileRefetch::InvalidateReaders(Offset from) {
   return FromRocks(synced, "sync the WAL");
 }
 
-// To choose a level for the replacement RocksDB would read the damaged file. It does not once it
-// has found an overlap in level 0.
-rocksdb::Status FileRefetch::CopyFirstBatchToLevelZero() const {
-  rocksdb::SstFileReader reader{rocksdb::Options()};
-  if (rocksdb::Status opened = reader.Open(replacement()); !opened.ok()) return opened;
-  const std::unique_ptr<rocksdb::Iterator> first(reader.NewIterator(rocksdb::ReadOptions()));
-  first->SeekToFirst();
-  if (!first->Valid()) return rocksdb::Status::Corruption("cannot read", replacement().string());
-  rocksdb::WriteOptions memory_only;
-  memory_only.disableWAL = true;
-  // Alone in its SST, which would else overlap all between it and the end of the log.
-  rocksdb::Status copied = FlushFamily(*family_);
-  if (copied.ok()) {
-    copied = family_->db().Put(memory_only, family_->handle(), first->key(), first->value());
-  }
-  return copied.ok() ? FlushFamily(*family_) : copied;
-}
-
 Status FileRefetch::IngestAndDrop(const Table& damaged) {
   const Status busy = Fail(Errc::kWouldBlock, "a compaction is using " + damaged.name);
   if (!CanBeDropped(damaged)) return std::unexpected(busy.error());
@@ -296,11 +275,26 @@ Status FileRefetch::IngestAndDrop(const Table& damaged) {
   options.move_files = true;
   options.write_global_seqno = false;
   options.verify_checksums_before_ingest = true;
-  rocksdb::Status status = CopyFirstBatchToLevelZero();
-  if (status.ok()) {
-    const MutexLock turn(family_->file_system().faults().manifest_turn());
-    status = family_->db().IngestExternalFile(family_->handle(), {replacement()}, options);
+  // Not from within the compaction, for which Resume would wait while it has the turn.
+  std::optional<MutexLock> turn(std::in_place, family_->file_system().faults().manifest_turn());
+  const auto ingest = [&] {
+    // To choose a level RocksDB would read the damaged file. 7.8 takes level 0 without that for
+    // files that overlap each other while there is a snapshot. Its next compaction merges the two
+    // links.
+    const rocksdb::ManagedSnapshot snapshot(&family_->db());
+    return family_->db().IngestExternalFile(family_->handle(), {replacement(), replacement()},
+                                            options);
+  };
+  rocksdb::Status status = ingest();
+  // Later releases do read the first block, unless they find a compaction in that range.
+  if (status.IsCorruption() || TellsOfTable(status)) {
+    status = DuringCompactionOf(*family_, damaged.name, [&] {
+      rocksdb::Status ingested = ingest();
+      turn.reset();
+      return ingested;
+    });
   }
+  turn.reset();
   if (status.ok()) {
     if (!CanBeDropped(damaged)) return std::unexpected(busy.error());
     status = DropUnread(*family_, NamedLogFile(damaged.name, damaged.first_key, damaged.last_key));

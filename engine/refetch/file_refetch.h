@@ -43,7 +43,6 @@ class FileRefetch {
   bool CanBeDropped(const Table& damaged) const;
   Status Swap(const Table& damaged);
   Status InvalidateReaders(Offset from);
-  rocksdb::Status CopyFirstBatchToLevelZero() const;
   Status IngestAndDrop(const Table& damaged);
   Status SetOption(const std::string& name, const std::string& value) const;
   std::filesystem::path replacement() const { return store_->path() / kRefetchFile; }
