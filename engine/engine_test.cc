@@ -222,7 +222,12 @@ TEST_F(EngineTest, ACleanShutdownLeavesAnOptionsFile) {
   ASSERT_TRUE(engine_->Close());
   int found = 0;
   for (const auto& entry : std::filesystem::directory_iterator(data_dirs_.front() / "store-00")) {
-    if (entry.path().filename().string().starts_with("OPTIONS-")) ++found;
+    if (!entry.path().filename().string().starts_with("OPTIONS-")) continue;
+    ++found;
+    std::ifstream file(entry.path());
+    for (std::string line; std::getline(file, line);) {
+      if (line.contains(" format_version=")) EXPECT_EQ(line, "  format_version=5");  // for 7.8
+    }
   }
   EXPECT_EQ(found, 1);
 }

@@ -4,6 +4,7 @@
 import itertools
 import os
 import pathlib
+import shutil
 import subprocess
 import tempfile
 import unittest
@@ -22,6 +23,12 @@ def keys_and_values(ldb: str, database: pathlib.Path) -> dict[str, list[str]]:
 
 
 class ReleasesTest(unittest.TestCase):
+    def check_that_debians_ldb_loads_the_options(self, databases: list[pathlib.Path]) -> None:
+        for database in (one for one in databases if list(one.glob("OPTIONS-*"))):
+            with tempfile.TemporaryDirectory(dir=WORK) as folder:
+                copy = shutil.copytree(database, f"{folder}/copy")
+                run("ldb", f"--db={copy}", "checkpoint", f"--checkpoint_dir={folder}/checkpoint")
+
     def test_data_go_both_ways_and_each_ldb_reads_them(self) -> None:
         link = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir=WORK)), "gneiss")
         self.enterContext(mock.patch.dict(os.environ, COMPAT_BROKER=str(link)))
@@ -40,6 +47,7 @@ class ReleasesTest(unittest.TestCase):
                     for database in data.databases:
                         read = keys_and_values(LDBS["ldb"], database)
                         self.assertEqual(read, keys_and_values(LDBS["other-ldb"], database))
+                    self.check_that_debians_ldb_loads_the_options(data.databases)
                     use(build)
                     data.start(follows_remedy=False)
                     data.check_records()

@@ -141,6 +141,7 @@ rocksdb::Options KeyStoreOptions(const KeyStore& store) {
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(8));
   table.index_block_restart_interval = 4;
   table.checksum = rocksdb::kCRC32c;
+  table.format_version = kTableFormat;
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   return options;
 }

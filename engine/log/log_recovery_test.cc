@@ -230,6 +230,21 @@ TEST_F(LogRecoveryTest, AnEarlierAndLongerManifestLosesNothing) {
   EXPECT_EQ(ReadAll(), (Values{"first", "second"}));
 }
 
+// Only RocksDB notices that, and its releases tell it in different words.
+TEST_F(LogRecoveryTest, ATornWalThatIsOlderThanAnSstIsSalvaged) {
+  Append({"first"});
+  const fs::path torn = Wal();
+  for (const char* value : {"second", "third"}) {
+    ASSERT_TRUE(store().db().Flush({}, family()).ok());
+    Append({value});
+  }
+  Abandon();
+  fs::remove(StorePath() / kSyncedSizesFile);
+  fs::resize_file(torn, fs::file_size(torn) - 20);
+  Open();
+  EXPECT_EQ(ReadAll(), (Values{"first", "second", "third"}));
+}
+
 TEST_F(LogRecoveryTest, APageThatAPowerCutLeftUnwrittenNeedsNoOperator) {
   for (int i = 0; i < 20; ++i) Append({std::string(1000, 'x')});
   const fs::path wal = Wal();

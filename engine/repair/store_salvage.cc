@@ -362,18 +362,17 @@ Status StoreSalvage::LinkTables() {
   }
   if (whole_.empty()) return {};
   rocksdb::DBOptions options = QuietOptions();
-  return FromRocks(
-      rocksdb::RepairDB(target_, options,
-                        {{rocksdb::kDefaultColumnFamilyName, rocksdb::ColumnFamilyOptions()}},
-                        PartitionFamilyOptions(StoreBudget())),
-      "collect the files of " + source_.string());
+  return FromRocks(rocksdb::RepairDB(target_, options,
+                                     {{rocksdb::kDefaultColumnFamilyName, DefaultFamilyOptions()}},
+                                     PartitionFamilyOptions(StoreBudget())),
+                   "collect the files of " + source_.string());
 }
 
 Status StoreSalvage::OpenTarget() {
   GNEISS_ASSIGN_OR_RETURN(
       database_,
       Database::Open(target_, StoreDbOptions(StoreBudget()), PartitionFamilyOptions(StoreBudget()),
-                     {{rocksdb::kDefaultColumnFamilyName, rocksdb::ColumnFamilyOptions()},
+                     {{rocksdb::kDefaultColumnFamilyName, DefaultFamilyOptions()},
                       {format::kStateFamily, StateFamilyOptions()}},
                      rocksdb::FileSystem::Default()));
   for (auto& family : Database::TakeFamilies(database_)) {

@@ -43,7 +43,7 @@ rocksdb::BlockBasedTableOptions TableOptions() {
   table.block_cache = IndexCache();
   table.cache_index_and_filter_blocks = true;
   table.block_size = std::size_t{16} << 10;
-  table.format_version = 5;
+  table.format_version = kTableFormat;
   // The CRC goes through our instruction (rocksdb_crc32c.h). RocksDB's default, XXH3, is built for
   // SSE2 in Debian's package and took more than half of the CPU time of reading a file.
   table.checksum = rocksdb::kCRC32c;
@@ -129,6 +129,12 @@ rocksdb::ColumnFamilyOptions StateFamilyOptions() {
   rocksdb::BlockBasedTableOptions table = TableOptions();
   table.block_size = std::size_t{4} << 10;  // each lookup verifies a whole block
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
+  return options;
+}
+
+rocksdb::ColumnFamilyOptions DefaultFamilyOptions() {
+  rocksdb::ColumnFamilyOptions options;
+  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(TableOptions()));
   return options;
 }
 

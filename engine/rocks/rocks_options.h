@@ -23,6 +23,9 @@ struct StoreBudget {
   int background_threads = 2;
 };
 
+// Of all SSTs that we write: the newest that RocksDB 7.8 reads.
+inline constexpr unsigned kTableFormat = 5;
+
 // More than any default. A database opens with this `num_levels` wherever its files are.
 inline constexpr int kLevelsOfAnyDatabase = 32;
 
@@ -36,6 +39,8 @@ std::size_t MemtableRate(const StoreBudget& budget);
 rocksdb::DBOptions StoreDbOptions(const StoreBudget& budget);
 rocksdb::ColumnFamilyOptions PartitionFamilyOptions(const StoreBudget& budget);
 rocksdb::ColumnFamilyOptions StateFamilyOptions();
+// A store's family "default" stays empty, but its options are in the OPTIONS file.
+rocksdb::ColumnFamilyOptions DefaultFamilyOptions();
 rocksdb::Options MetadataOptions();
 
 // For a flush that begins at once: by default RocksDB waits until no writer is to be held up by it.

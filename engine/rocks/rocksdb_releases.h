@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <string_view>
 
 #define GNEISS_ROCKSDB_SINCE(major, minor) \
   (ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR >= (major) * 100 + (minor))
@@ -64,6 +65,11 @@ class OutDb {
   rocksdb::DB* opened_ = nullptr;
 };
 #endif
+
+// Whether DB::Open has failed because a WAL file lacks records that are older than an SST.
+inline bool SaysTablesAreAheadOfWal(std::string_view failure) {
+  return failure.contains("ahead of WALs") || failure.contains("beyond the point of corruption");
+}
 
 // Takes back one DisableFileDeletions; those of others still hold.
 rocksdb::Status EnableFileDeletions(rocksdb::DB& db);

@@ -42,6 +42,8 @@ constexpr std::uint64_t kIndexBytesPerBatch = 64;
 // Of any store, since they share the CPUs.
 std::atomic<TimePoint> last_recovery_at;
 
+TimePoint LastActivity() { return std::max(LastAppend::time(), last_recovery_at.load()); }
+
 // What a full segment counts for: besides its bytes a descriptor, and memory for batches and facts.
 std::size_t CostOf(const Segment& segment) {
   constexpr std::size_t kMin = std::size_t{4} << 20, kBatch = std::size_t{1} << 10;
@@ -173,9 +175,9 @@ void SegmentSealer::RunIndexer() {
 }
 
 bool SegmentSealer::IsNewlyIdle() const {
-  const TimePoint last = LastAppend::time();
+  const TimePoint last = LastActivity();
   return options_.idle_time && last != idle_since_ &&
-         Clock::System().Now() - std::max(last, last_recovery_at.load()) >= *options_.idle_time;
+         Clock::System().Now() - last >= *options_.idle_time;
 }
 
 // Appends do not wake this thread: it looks when the process could first be idle.
@@ -187,7 +189,7 @@ void SegmentSealer::AwaitWork(TimePoint next_look) {
       if (now >= next_look || IsNewlyIdle()) return;
       until = next_look;
       if (options_.idle_time) {
-        const TimePoint last = std::max(LastAppend::time(), last_recovery_at.load());
+        const TimePoint last = LastActivity();
         until =
             std::min(until, (now - last < *options_.idle_time ? last : now) + *options_.idle_time);
       }
@@ -216,7 +218,7 @@ void SegmentSealer::Run() {
     if (ProcessMemory::Own().IsShort()) MakeRoom(families);
     SealFull(families, hurries);
     if (memory_ != nullptr && memory_->over_budget()) FlushFresh(families);
-    if (IsNewlyIdle()) IngestWhileIdle(families);
+    if (IsNewlyIdle()) IngestWhileIdle();
     if (Clock::System().Now() < next_look) continue;
     next_look = Clock::System().Now() + options_.look_interval;
     BringBackQuiet(families);
@@ -379,13 +381,13 @@ void SegmentSealer::CloseOpen(const Families& families, const Predicate& is_want
 
 // So that RocksDB's tools see all records. The partitions stay segmented, and it ends with the next
 // append, so a pause costs a load few small files.
-void SegmentSealer::IngestWhileIdle(const Families& families) {
-  idle_since_ = LastAppend::time();
+void SegmentSealer::IngestWhileIdle() {
+  idle_since_ = LastActivity();
   const auto is_open = [](const Family&, const std::shared_ptr<Segment>& segment) {
     return segment != nullptr && !segment->closed();
   };
-  for (Families left = families; !left.empty() && LastAppend::time() == idle_since_ &&
-                                 committer_.health() && !IsStopping();) {
+  for (Families left = Segmented();
+       !left.empty() && LastActivity() == idle_since_ && committer_.health() && !IsStopping();) {
     const Families some = TakeLast(left, kTurnMax);
     CloseOpen(some, is_open);
     SealFull(some, /*hurries=*/true);

@@ -98,7 +98,7 @@ class SegmentSealer {
   using Predicate = std::function<bool(const Family&, const std::shared_ptr<Segment>&)>;
   void CloseOpen(const Families& families, const Predicate& is_wanted);
   bool IsNewlyIdle() const;
-  void IngestWhileIdle(const Families& families);
+  void IngestWhileIdle() EXCLUDES(mutex_, work_mutex_);
   void FlushFresh(const Families& families) EXCLUDES(work_mutex_);
   void BringBackQuiet(const Families& families);
   Status BringBackSome(const Families& families) REQUIRES(work_mutex_);

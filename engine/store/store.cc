@@ -13,6 +13,7 @@
 #include "engine/database/flush.h"
 #include "engine/database/log_check.h"
 #include "engine/files/current_file.h"
+#include "engine/rocks/rocksdb_releases.h"
 #include "engine/segment/segment_journal.h"
 #include "engine/store/segment_recovery.h"
 
@@ -32,7 +33,7 @@ Errc CodeOfFailedOpen(const Error& error, const std::filesystem::path& path) {
   if (error.code != Errc::kCorrupt || !logs) return Errc::kStorage;
   const bool is_ours = logs->has_synced_sizes || !logs->ToStatus(path) ||
                        error.detail.contains("Missing sst file") ||
-                       error.detail.contains("ahead of WALs");
+                       SaysTablesAreAheadOfWal(error.detail);
   return is_ours ? Errc::kCorrupt : Errc::kStorage;
 }
 
@@ -59,7 +60,7 @@ Result<std::shared_ptr<Store>> Store::Open(StoreOptions options) {
   if (opened.memory != nullptr) db_options.write_buffer_manager = opened.memory->counter();
   Result<std::shared_ptr<Database>> database =
       Database::Open(opened.path, std::move(db_options), store->FamilyOptions(),
-                     {{rocksdb::kDefaultColumnFamilyName, rocksdb::ColumnFamilyOptions()},
+                     {{rocksdb::kDefaultColumnFamilyName, DefaultFamilyOptions()},
                       {format::kStateFamily, StateFamilyOptions()}},
                      opened.file_system);
   if (!database) {
