@@ -96,12 +96,12 @@ package: $(if $(filter-out $(shell dpkg --print-architecture 2>/dev/null) $(shel
   package-$(ARCH),package-native)
 
 package-native: build-raft
-	[ -L build/conda ] || cpack --config build/CPackConfig.cmake -B build/packages
+	[ -L build/conda ] || { packaging/install_deps.sh package && \
+	  cpack --config build/CPackConfig.cmake -B build/packages; }
 	$(BUILD_ENV) JOBS=$(JOBS) packaging/conda/package.sh || { [ $$? = 3 ] && $(MAKE) package-fallback; }
 
 # Without conda, or with DEPS=no.
 package-fallback:
-	@packaging/install_deps.sh package
 	packaging/testing/build_packages.py
 	@echo "These packages are NOT portable: the tar.gz needs this system's libraries, and the wheel and the jar its glibc."
 

@@ -89,11 +89,11 @@ here=${0%/*}
 build_dir=$here/../build
 
 # The libraries and the compiler are others now, so CMake has to look for them again.
-forget_configuration() { rm -rf "$build_dir"/{CMakeCache.txt,CMakeFiles,conda}; }
+forget_configuration() { rm -rf "$build_dir"/{CMakeCache.txt,CMakeFiles,conda,rocksdb-tools}; }
 
 # Only apt has the other groups; the tests that need them are skipped without.
 use_conda() {
-  "$here/conda/install.sh" "${groups[@]}" || return
+  "$here/conda/install.sh" build "${groups[@]}" || return
   if [ ! -L "$build_dir/conda" ]; then
     forget_configuration
     mkdir -p "$build_dir"
@@ -125,7 +125,11 @@ fail() {
 
 # without_apt REASON [LINE...]: takes conda-forge's packages, or else fails with these lines.
 without_apt() {
-  if [ "$deps" = yes ]; then
+  local name conda_helps=false
+  for name in "${missing[@]}"; do
+    [[ " ${build[*]} ${raft[*]} ${package[*]} ${test[*]} " != *" $name "* ]] || conda_helps=true
+  done
+  if [ "$deps" = yes ] && $conda_helps; then
     WHY="$1" use_conda || [ $? -eq 3 ] || exit 1
     [ $# -gt 1 ] || exit 1
     shift
@@ -167,7 +171,7 @@ for names in "${missing[@]}"; do
   fi
 done
 if [ ${#unavailable[@]} -gt 0 ]; then
-  $has_index || fail "Nothing was installed. Not available: ${unavailable[*]}" "$cause"
+  $has_index || without_apt "apt does not find ${unavailable[*]}." "$cause"
   without_apt "apt does not offer ${unavailable[*]}."
 fi
 echo "installing: ${chosen[*]}"

@@ -86,6 +86,11 @@ class InstallDepsTest(unittest.TestCase):
                 self.assertNotIn("gtest", output)
                 self.assertTrue((self.checkout / "build/conda/conda-meta").is_dir())
 
+    def test_conda_does_not_take_over_for_packages_that_it_lacks(self) -> None:
+        output = self.install(1, "", "sanitizers", id="echo 1000", micromamba=CONDA)
+        self.assertIn("apt-get satisfy", output)
+        self.assertFalse((self.checkout / "build").exists())
+
     def test_apt_comes_first(self) -> None:
         self.assertNotIn("micromamba", self.install(0, micromamba=CONDA))
 
@@ -97,7 +102,7 @@ class InstallDepsTest(unittest.TestCase):
         self.assertFalse(cache.exists())
         cache.touch()
         self.assertEqual(self.install(0, "", "build"), "")
-        self.assertRegex(self.install(0, "", "test", conda=CONDA), "install .*gtest=.* rocksdb=")
+        self.assertRegex(self.install(0, "", "test", conda=CONDA), "conda install .*rocksdb=.* gtest=")
         self.assertTrue(cache.exists())
         self.assertIn("ran install", self.install(0, "apt"))
         self.assertEqual(list(cache.parent.iterdir()), [])

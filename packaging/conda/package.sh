@@ -5,9 +5,12 @@
 # build-portable. Exit code 3: there is no micromamba, mamba or conda, or DEPS=no forbids it.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-[ "${DEPS:-}" != no ] || [ -d build-conda ] || exit 3
-WHY="The portable packages are built with conda-forge's libraries." \
-  packaging/conda/install.sh build raft package
+if [ "${DEPS:-}" != no ]; then
+  WHY="The portable packages are built with conda-forge's libraries." \
+    packaging/conda/install.sh build raft package
+elif [ ! -x build-conda/bin/patchelf ]; then
+  exit 3
+fi
 jobs=${JOBS:-$(cmake/jobs.sh)}
 export PATH=$PWD/build-conda/bin:$PATH
 build=build plugin=()
