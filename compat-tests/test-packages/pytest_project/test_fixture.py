@@ -101,7 +101,9 @@ def test_only_the_runtime_comes_from_the_system(gneiss: Broker) -> None:
     maps = (process_of(gneiss.data_dir) / "maps").read_text().splitlines()
     outside = [line for line in maps if ".so" in line and "/pytest_gneiss/" not in line]
     names = {Path(line).name.split(".")[0].split("-")[0] for line in outside}
-    assert names - {"libpthread"} == {"ld", "libc", "libm", "libgcc_s", "libstdc++"}
+    is_portable = any("/libstdc++-gneiss" in line for line in maps)
+    rest = {"libdl", "librt"} if is_portable else {"libgcc_s", "libstdc++"}
+    assert names - {"libpthread"} == {"ld", "libc", "libm", *rest}
 
 
 def test_stop_is_complete_and_repeatable(gneiss: Broker) -> None:
