@@ -58,6 +58,8 @@ class Authority:
             "2",
             "-subj",
             f"/CN={name}",
+            "-addext",
+            "keyUsage=keyCertSign,cRLSign,digitalSignature",  # Python 3.13 demands it
             "-keyout",
             str(folder / f"{name}.key"),
             "-out",
