@@ -21,7 +21,7 @@ dependencies:
   - expat=2.8.5
   - gflags=2.3.1
   - glog=0.7.1
-  - isa-l=2.31.1  # 2.32 does not tell where a DEFLATE block ends, so gzip would be slower
+  - isa-l=2.30.0  # fetches and gzip are slower with 2.31, and 2.32 does not tell where a block ends
   - krb5=1.22.2
   - libboost-devel=1.91.0
   - libcurl=8.23.0

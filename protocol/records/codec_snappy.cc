@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <snappy.h>
+#include <sys/uio.h>
 
 #include <algorithm>
 #include <array>
@@ -13,6 +14,14 @@
 
 namespace gneiss::records {
 namespace {
+
+// As distributions build snappy 1.1.10 and later, RawUncompress calls through the PLT for each tag,
+// and has two thirds of the speed. `out` has exactly the uncompressed size.
+bool UncompressSnappy(const char* block, std::size_t size, std::span<char> out) {
+  if constexpr (SNAPPY_VERSION < 0x01010a) return snappy::RawUncompress(block, size, out.data());
+  const iovec whole{.iov_base = out.data(), .iov_len = out.size()};
+  return snappy::RawUncompressToIOVec(block, size, &whole, 1);
+}
 
 // The Java library's stream: 8 bytes of magic, version and lowest compatible version (int32 each),
 // then blocks of int32 size and a raw snappy block.
@@ -85,7 +94,7 @@ class SnappyReader final : public Decompressor {
       }
       target = reinterpret_cast<char*>(plain_.get());
     }
-    if (!snappy::RawUncompress(raw, block.size(), target)) {
+    if (!UncompressSnappy(raw, block.size(), {target, size})) {
       return Fail(Errc::kCorrupt, "snappy block is damaged");
     }
     if (size <= out.size()) return size;
