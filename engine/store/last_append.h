@@ -14,12 +14,15 @@ class LastAppend {
   static void Note() {
     constexpr std::chrono::milliseconds kResolution{20};  // committers rarely share the cache line
     const TimePoint now = Clock::System().Now();
-    if (now - time() > kResolution) time_.store(now, std::memory_order_relaxed);
+    if (now - time() > kResolution) Time().store(now, std::memory_order_relaxed);
   }
-  static TimePoint time() { return time_.load(std::memory_order_relaxed); }
+  static TimePoint time() { return Time().load(std::memory_order_relaxed); }
 
  private:
-  static inline std::atomic<TimePoint> time_;
+  static std::atomic<TimePoint>& Time() {
+    static constinit std::atomic<TimePoint> time;
+    return time;
+  }
 };
 
 }  // namespace gneiss::engine

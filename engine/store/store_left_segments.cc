@@ -33,7 +33,7 @@ Status Store::IngestIntactSegments(Replication replication, const EndedAt& ended
 Status Store::RecoverIntactSegments(const format::PartitionRef& ref,
                                     const std::shared_ptr<Family>& family, Replication replication,
                                     Offset ended_at) {
-  const Status lost = Fail(Errc::kCorrupt, "records are lost");
+  Status lost = Fail(Errc::kCorrupt, "records are lost");
   family->segments().SetOwner(ref);
   GNEISS_RETURN_IF_ERROR(engine::RecoverSegments(
       segments_, *state_, ref, family, options_.clock->WallMs(), replication,
