@@ -10,5 +10,5 @@ python=$(python3 -c 'import sys; from harness import packages; print(packages.py
   "$COMPAT_WORK_DIR" "$here/../python/requirements.txt")
 cd "$here"
 [ "${1:-}" != steady ] || exec "$python" steady_test.py
-"$python" -m harness.unit harness.stored_test cut_log_test power_cut_test
+"$python" -m harness.unit harness.stored_test cut_log_test power_cut_test durability_test
 exec "$python" crash_test.py "$@"

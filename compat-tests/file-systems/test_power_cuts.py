@@ -1,10 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """A transaction on a topic with flush.messages=1 keeps its outcome through a power cut."""
 
-from harness.deployment import SECONDS
 from harness.raw_producer import RawProducer
 from harness.records import NewRecord
-from harness.waiting import wait_until
 from volume_case import VolumeCase
 
 TOPIC = 2  # a type of config resource
@@ -56,15 +54,7 @@ class PowerCutTest(VolumeCase):
         self._create_topics()
         others = {"ledger", "unsynced", "__consumer_offsets", "__transaction_state"} - set(apart)
         wanted = {str(self.volumes[0].path): others, str(self.volumes[1].path): set(apart)}
-        for path, names in wanted.items():
-            topics = [{"Name": name, "Partitions": [0]} for name in names]
-            self.call("AlterReplicaLogDirs", 2, Dirs=[{"Path": path, "Topics": topics}])
-
-        def placement() -> dict[str, set[str]]:
-            dirs = self.call("DescribeLogDirs", 2, Topics=None)["Results"]
-            return {one["LogDir"]: {topic["Name"] for topic in one["Topics"]} for one in dirs}
-
-        wait_until(lambda: placement() == wanted, "the moves", SECONDS)
+        self.deployment.move_topics(wanted)
         self._run_rounds("ledger", "unsynced")
 
     def _run_rounds(self, *topics: str) -> None:

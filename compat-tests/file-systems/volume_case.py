@@ -29,13 +29,9 @@ class VolumeCase(unittest.TestCase):
         self.deployment = Deployment(stack, folder, size, settings)
         self.nodes = self.deployment.nodes
         self.call = self.deployment.call
+        self.create_topic = self.deployment.create_topic
         stack.callback(self._keep_logs)
         self.deployment.await_ready()
-
-    def create_topic(self, name: str, **configs: str) -> None:
-        entries = [{"Name": key.replace("_", "."), "Value": configs[key]} for key in configs]
-        topic = {"Name": name, "NumPartitions": 1, "ReplicationFactor": len(self.nodes)}
-        self.call("CreateTopics", 5, Topics=[topic | {"Configs": entries}])
 
     def cut_power(self) -> None:
         if len(self.volumes) > 1:  # so that all lose power in the same state

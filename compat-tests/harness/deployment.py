@@ -175,6 +175,24 @@ class Deployment:
 
         wait_until(lambda: not reasons(), reasons, SECONDS)
 
+    def create_topic(self, name: str, **configs: str) -> None:
+        """One partition, with a replica on each node."""
+        entries = [{"Name": key.replace("_", "."), "Value": configs[key]} for key in configs]
+        topic = {"Name": name, "NumPartitions": 1, "ReplicationFactor": len(self.nodes)}
+        self.call("CreateTopics", 5, Topics=[topic | {"Configs": entries}])
+
+    def move_topics(self, wanted: Mapping[str, set[str]]) -> None:
+        """`wanted`: all topics of a standalone broker, by the path of their log directory."""
+        for path, names in wanted.items():
+            topics = [{"Name": name, "Partitions": [0]} for name in names]
+            self.call("AlterReplicaLogDirs", 2, Dirs=[{"Path": path, "Topics": topics}])
+
+        def placement() -> dict[str, set[str]]:
+            dirs = self.call("DescribeLogDirs", 2, Topics=None)["Results"]
+            return {one["LogDir"]: {topic["Name"] for topic in one["Topics"]} for one in dirs}
+
+        wait_until(lambda: placement() == wanted, "the moves", SECONDS)
+
     def elect(self, node: Node) -> None:
         """Raises UnavailableError until it leads everything, with all replicas in the ISR."""
         order = [node.id, *(one.id for one in self.nodes if one is not node)]

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 #include <rocksdb/utilities/options_util.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <atomic>
 #include <cstdlib>
@@ -130,6 +131,26 @@ TEST_F(SnapshotTest, FilesAreLinkedAndTheOriginalSurvivesABrokerOnTheSnapshot) {
   }
   fs::remove_all(dir_ / "snap");
   EXPECT_EQ(ReadAll(*Partition(*engine_, 0)), before);
+}
+
+TEST_F(SnapshotTest, OnAnotherVolumeItIsACopyThatOutlivesTheOriginal) {
+  const fs::path other_volume = "/dev/shm";
+  if (::access(other_volume.c_str(), W_OK) != 0) GTEST_SKIP() << "needs " << other_volume;
+  Open();
+  ASSERT_TRUE(AppendAndWait(*Partition(*engine_, 0), BatchOf({"in an SST"})));
+  ASSERT_TRUE(engine_->Close());
+  engine_.reset();
+  engine_ = OpenOn(data_dirs_);
+  ASSERT_TRUE(AppendAndWait(*Partition(*engine_, 0), BatchOf({"the newest"})));
+
+  const testing::TempDir elsewhere(other_volume);
+  const auto report = engine_->Snapshot(elsewhere / "snap");
+  ASSERT_TRUE(report) << report.error().detail;
+  EXPECT_EQ(report->files.linked_files, 0u);
+  engine_.reset();
+  fs::remove_all(data_dirs_.front());
+  const auto copy = OpenOn(WithSnapshotDataDirs({elsewhere / "snap"}));
+  EXPECT_EQ(ReadAll(*Partition(*copy, 0)), (Values{"in an SST", "the newest"}));
 }
 
 TEST_F(SnapshotTest, StockToolsFindAnOptionsFile) {

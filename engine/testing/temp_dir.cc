@@ -9,8 +9,10 @@
 
 namespace gneiss::engine::testing {
 
-TempDir::TempDir() {
-  std::string name = (std::filesystem::temp_directory_path() / "gneiss-XXXXXX").string();
+TempDir::TempDir() : TempDir(std::filesystem::temp_directory_path()) {}
+
+TempDir::TempDir(const std::filesystem::path& parent) {
+  std::string name = (parent / "gneiss-XXXXXX").string();
   CHECK(::mkdtemp(name.data()) != nullptr) << "no temporary directory below " << name;
   path_ = name;
 }

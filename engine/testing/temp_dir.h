@@ -9,6 +9,7 @@ namespace gneiss::engine::testing {
 // A fresh directory below the system's temporary one, removed at the end. Threads: any.
 class TempDir {
  public:
+  explicit TempDir(const std::filesystem::path& parent);
   TempDir();
   ~TempDir();
   TempDir(const TempDir&) = delete;

@@ -66,6 +66,13 @@ TEST_F(TransactionShardTest, ASyncedCommitFsyncsItsPartitionsThenTheDecisionThen
   EXPECT_TRUE(retry.marker.sync);
 }
 
+TEST_F(TransactionShardTest, ASyncedAbortFsyncsTheDecisionAndTheMarkers) {
+  const ProducerIdentity producer = Begin("t", {kOrders0, {"synced", PartitionId(0)}});
+  EXPECT_EQ(End("t", producer, kAbort)->value().error, ErrorCode::kNone);
+  EXPECT_TRUE(IsLastBatchSynced());
+  EXPECT_TRUE(TakeEnding().marker.sync);
+}
+
 TEST_F(TransactionShardTest, OnlyInitMakesAnId) {
   EXPECT_EQ((**Add("t", {ProducerId(1), 0}, {kOrders0})).error,
             ErrorCode::kInvalidProducerIdMapping);
