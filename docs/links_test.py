@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Each link between the project's pages leads to a file and a heading."""
+"""Each link between the project's pages leads to a file, and to its heading or test."""
 
 import pathlib
 import re
@@ -49,7 +49,20 @@ def prose(page: pathlib.Path) -> str:
 
 
 def links(page: pathlib.Path) -> list[str]:
-    return re.findall(r"\]\((?!https?:)([^)\s]+)\)", prose(page))
+    return [link for link, _ in titled_links(page)]
+
+
+def titled_links(page: pathlib.Path) -> list[tuple[str, str]]:
+    return re.findall(r'\]\((?!https?:)([^)\s]+)(?: "([^"]+)")?\)', prose(page))
+
+
+def has_test(file: pathlib.Path, name: str) -> bool:
+    """`name` is Suite.Case of GoogleTest or unittest."""
+    suite, _, case = map(re.escape, name.partition("."))
+    pattern = rf"^TEST(_[FP])?\(\s*{suite},\s*{case}\)"
+    if file.suffix == ".py":
+        pattern = rf"^class {suite}\b(?:(?!^class ).)*?^    def {case}\("
+    return re.search(pattern, file.read_text(encoding="utf-8"), re.M | re.S) is not None
 
 
 def anchors(page: pathlib.Path) -> set[str]:
@@ -67,6 +80,12 @@ class LinksTest(unittest.TestCase):
     def test_links_between_pages(self) -> None:
         broken = [f"{one}: {to}" for one in PAGES for to in links(one) if not resolves(one, to)]
         self.assertFalse(broken)
+
+    def test_each_test_that_backs_a_guarantee_exists(self) -> None:
+        found = titled_links(DOCS / "guarantees.md")
+        tests = [(link, name) for link, name in found if link.endswith((".cc", ".py"))]
+        self.assertTrue(tests)
+        self.assertEqual([one for one in tests if not has_test(DOCS / one[0], one[1])], [])
 
     def test_runbooks_of_released_and_current_alerts(self) -> None:
         rules = (ROOT / "packaging/monitoring/prometheus-alerts.yml").read_text()
