@@ -11,7 +11,7 @@ if [ "${2:-}" = release ]; then
   }
   micromamba create -qy -p "$(realpath -m "$1")/tools" -c conda-forge \
     docker-compose etcd kubernetes-client kubernetes-helm kubernetes-server minio-server
-  groups+=(long sanitizers containers)
+  groups+=(long sanitizers containers recipes)
 fi
 "$(dirname "$0")/../packaging/install_deps.sh" "${groups[@]}"
 # Debian's Python, whatever else is on the PATH: a shim of pyenv adds 0.14 s to each start.

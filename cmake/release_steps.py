@@ -125,6 +125,7 @@ STEPS = [
         f"{SUITE} cluster -- test_upgrade test_backup_upgrade",
         WITH_LAST_RELEASE,
     ),
+    Step("recipes", 10, f"{SUITE} recipes", OPTIMIZED),
     Step("lint", 25, "make lint", OPTIMIZED),
     *_sanitized("asan"),
     *_sanitized("tsan"),

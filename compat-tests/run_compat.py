@@ -62,6 +62,7 @@ SUITES = [
     "manual",
     "migrate",
     "overload",
+    "recipes",
     "registry",
     "released",
     "security",
@@ -92,6 +93,7 @@ STARTS_ITS_OWN_BROKER = {
     "manual",
     "migrate",
     "overload",
+    "recipes",
     "registry",
     "released",
     "security",
@@ -113,6 +115,7 @@ NEEDS_GNEISS = {
     "manual",
     "migrate",
     "overload",
+    "recipes",
     "released",
     "upstream",
 }

@@ -54,6 +54,8 @@ long+=(e2fsprogs mount xfsprogs)
 gate=()
 command -v npm >/dev/null || gate+=(nodejs npm)
 long+=("${gate[@]}")
+# For docs/recipes.md. Not in `long`, because syslog-ng replaces the machine's syslog daemon.
+recipes=(postgresql syslog-ng-mod-rdkafka)
 # To cross-compile, and to run the result.
 arm64=(binutils-aarch64-linux-gnu clang-19 lld-19 qemu-user)
 

@@ -16,6 +16,7 @@ DOCS = HERE.parents[1] / "docs"
 HEADING = re.compile(r"^## (.*)$", re.MULTILINE)
 BLOCK = re.compile(r"^```(properties|sh)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 FILE = re.compile(r"# ([\w.]+)\n")
+SAVED = re.compile(r"Save this as `(.*?)`.*?^```\w+\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 COMMAND_SECONDS = 180
 MIRROR_MAKER = "org.apache.kafka.connect.mirror.MirrorMaker"
 
@@ -51,6 +52,11 @@ class Page:
                 commands.append(text)
         return commands
 
+    def save_files(self, heading: str) -> None:
+        """Writes the code blocks of a section that follow "Save this as `NAME`"."""
+        for name, text in SAVED.findall(self._section(heading)):
+            (self.folder / name).write_text(self.localize(text), encoding="utf-8")
+
     def run(self, command: str) -> str:
         ended = subprocess.run(
             ["sh", "-ec", command],
@@ -71,8 +77,7 @@ class Page:
 
     def blocks(self, heading: str) -> list[tuple[str, str]]:
         """The language and text of each code block of a section."""
-        parts = HEADING.split(self._path.read_text(encoding="utf-8"))
-        return BLOCK.findall(parts[parts.index(heading) + 1])
+        return BLOCK.findall(self._section(heading))
 
     def localize(self, text: str) -> str:
         # The longest first: one address may begin another.
@@ -84,3 +89,7 @@ class Page:
         program = self._bin / name
         program.write_text(f'#!/bin/sh\nexec {shlex.join(command)} "$@"\n')
         program.chmod(0o755)
+
+    def _section(self, heading: str) -> str:
+        parts = HEADING.split(self._path.read_text(encoding="utf-8"))
+        return parts[parts.index(heading) + 1]

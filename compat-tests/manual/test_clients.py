@@ -17,11 +17,8 @@ class ClientsTest(ManualCase):
         self.make_run()
 
     def follow(self, heading: str) -> None:
-        section = (DOCS / "clients.md").read_text().split(f"\n## {heading}\n")[1]
-        name, language, code = re.findall(r"(?s)Save this as `(.*?)`.*?```(\w+)(.*?)```", section)[
-            0
-        ]
-        (self.folder / name).write_text(self.page.localize(code))
+        self.page.save_files(heading)
+        language = heading.lower().replace("+", "p")
         _, run = self.page.commands(heading)[0].splitlines()
         self.assertEqual(self.page.run(run), "alice: tea\n")
         describe = (
