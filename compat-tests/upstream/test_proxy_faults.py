@@ -50,8 +50,8 @@ class FaultsTest(ProxyCase):
 
     def test_documented_lost_response_duplicates_a_record_only_without_idempotence(self) -> None:
         words = {
-            "localhost:9092": self.proxy.bootstrap,
-            "localhost:9644": f"{HOST}:{self.proxy.process.http_port}",
+            "localhost:9192": self.proxy.bootstrap,
+            "localhost:9744": f"{HOST}:{self.proxy.process.http_port}",
             "orders": self.topic,
         }
         page = Page(self.folder, words, DOCS / "fault-injection.md")
