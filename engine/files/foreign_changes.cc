@@ -3,6 +3,7 @@
 
 #include <glog/logging.h>
 #include <rocksdb/env.h>
+#include <rocksdb/file_system.h>
 #include <rocksdb/version.h>
 #include <cstdint>
 #include <vector>
@@ -13,6 +14,7 @@
 
 #include "engine/base/rocks_status.h"
 #include "engine/base/sync_directory.h"
+#include "engine/files/current_file.h"
 #include "engine/files/manifest_scan.h"
 #include "engine/files/numbered_files.h"
 #include "engine/files/synced_sizes.h"
@@ -88,10 +90,13 @@ Status RestoreArchived(const fs::path& database, const ArchivedLogs& logs) {
   // The WAL first, so that the directory never looks empty.
   GNEISS_RETURN_IF_ERROR(LinkInto(database, logs.wals));
   GNEISS_RETURN_IF_ERROR(RemoveAll(ManifestsOf(database)));
-  GNEISS_RETURN_IF_ERROR(RemoveAll({database / "CURRENT"}));  // RestoreCurrent writes it
+  GNEISS_RETURN_IF_ERROR(RemoveAll({database / "CURRENT"}));
   if (logs.manifests.size() == 1) GNEISS_RETURN_IF_ERROR(LinkInto(database, logs.manifests));
   GNEISS_RETURN_IF_ERROR(LinkInto(database, NumberedFiles(lost, ".sst")));
   GNEISS_RETURN_IF_ERROR(SyncDirectory(database));
+  // Our open may yet fail and send the operator to another program, which needs CURRENT.
+  GNEISS_RETURN_IF_ERROR(FromRocks(RestoreCurrent(database, *rocksdb::FileSystem::Default()),
+                                   "write CURRENT of " + database.string()));
   // The rest only frees space. Once a WAL file is gone from lost/, nothing is restored again.
   std::error_code not_empty;
   if (RemoveAll(logs.wals) && SyncDirectory(lost) && RemoveAll(logs.manifests))

@@ -21,6 +21,8 @@
 namespace gneiss::engine {
 namespace {
 
+constexpr std::size_t kVersionAt = 41;  // in the footer of an SST
+
 class ForeignChangesTest : public testing::LogFixture {
  protected:
   std::filesystem::path Path() const { return dir_ / "store-00"; }
@@ -148,8 +150,22 @@ TEST_F(ForeignChangesTest, ARepairIsNotUndoneOnceTheStoreHasBeenUsed) {
   EXPECT_TRUE(exists(Path() / "lost"));
 }
 
+TEST_F(ForeignChangesTest, TheRemedyForANewerTableFormatFindsRocksDbsRepairUndone) {
+  AppendOld();
+  Close();
+  RepairElsewhere();
+  const std::filesystem::path table = NumberedFiles(Path(), ".sst").front();
+  OverwriteFooter(table, kVersionAt, "\x63");
+  OverwriteFooter(table, 1, {">\0z\0", 4});
+  EXPECT_THAT(RepairStore({.store = Path(), .dry_run = true}).error().detail,
+              ::testing::HasSubstr("lost/"));
+  EXPECT_EQ(RepairStore({.store = Path()}).error().code, Errc::kUnsupportedVersion);
+  EXPECT_TRUE(CheckNoRepairDbToUndo(Path()));
+  std::vector<std::string> names;
+  EXPECT_TRUE(rocksdb::DB::ListColumnFamilies(rocksdb::Options(), Path(), &names).ok());
+}
+
 TEST_F(ForeignChangesTest, ANewerTableFormatIsNotRepairedAway) {
-  constexpr std::size_t kVersionAt = 41;
   AppendOld();
   Flush();
   Close();

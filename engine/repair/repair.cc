@@ -129,13 +129,12 @@ Result<RepairReport> RepairThroughCache(const RepairOptions& options) {
   }
   const std::filesystem::path work = WorkplaceOf(options.store);
   GNEISS_RETURN_IF_ERROR(ClearWorkplace(options.store, work));
+  // First, because the remedy for a newer table format would make RocksDB's repair final.
+  GNEISS_RETURN_IF_ERROR(options.dry_run ? CheckNoRepairDbToUndo(options.store)
+                                         : UndoRepairDb(options.store));
   GNEISS_RETURN_IF_ERROR(CheckTableFormats(options.store));
-  if (options.dry_run) {
-    GNEISS_RETURN_IF_ERROR(CheckNoRepairDbToUndo(options.store));
-  } else {
-    GNEISS_RETURN_IF_ERROR(UndoRepairDb(options.store));
+  if (!options.dry_run)
     GNEISS_RETURN_IF_ERROR(ReplayJournal(options.store, *rocksdb::FileSystem::Default()));
-  }
   RepairReport report;
   const Status repaired = options.store.filename() == format::kMetadataDirectory
                               ? Repair<MetadataSalvage>(options, work, report)
