@@ -5,8 +5,10 @@ pip install rocksdict
 python3 read_partition.py DATA_DIR/store-00 orders-0
 """
 
+import pathlib
 import struct
 import sys
+import tempfile
 
 import rocksdict
 
@@ -30,4 +32,9 @@ def read(store: str, partition: str) -> None:
 
 
 if __name__ == "__main__":
-    read(sys.argv[1], sys.argv[2])
+    # Even a read-only rocksdict saves its settings in the database, so it gets a folder of links.
+    with tempfile.TemporaryDirectory() as links:
+        for file in pathlib.Path(sys.argv[1]).resolve().iterdir():
+            if file.name != "rocksdict-config.json":
+                pathlib.Path(links, file.name).symlink_to(file)
+        read(links, sys.argv[2])
