@@ -18,6 +18,7 @@ target_sources(gneiss_server_cold PRIVATE
 gneiss_test(commands_test
   SOURCES container/container_settings_test.cc container/container_setup_test.cc
           container/host_gateway_test.cc container/image_secrets_test.cc repair_command_test.cc
+          snapshot_command_test.cc
   DEPS gneiss_server gneiss_engine_testing
   DEFINITIONS GNEISS_IMAGE_FILES="${PROJECT_SOURCE_DIR}/packaging/image")
 gneiss_test(command_line_test

@@ -17,6 +17,26 @@
 
 namespace gneiss::server {
 
+Result<std::string> ReadSnapshotResponse(HttpResponse response, const std::string& target,
+                                         std::ostream& warnings) {
+  if (response.status != 200) {
+    std::string detail = ErrorIn(response.body);
+    if (detail.contains(std::make_error_code(std::errc::read_only_file_system).message())) {
+      detail +=
+          "; a systemd service writes only to its data directory and its ReadWritePaths "
+          "(docs/operations.md)";
+    }
+    return Fail(Errc::kStorage, std::move(detail));
+  }
+  std::error_code error;
+  if (!std::filesystem::exists(target, error) && !error) {
+    warnings << "gneiss: the snapshot is not in this process's " << target
+             << ", but in the broker's own. It may be gone when the service stops or the "
+                "container is replaced\n";
+  }
+  return std::move(response.body);
+}
+
 Result<std::string> TakeSnapshotOf(BrokerConfig config, const std::string& to) {
   // The broker's own working directory may be another one.
   std::error_code error;
@@ -29,8 +49,7 @@ Result<std::string> TakeSnapshotOf(BrokerConfig config, const std::string& to) {
                  "they expire there\n";
   Result<HttpResponse> answer =
       AskBroker(found.metadata_dir, "POST", "/snapshot?to=" + EncodeForQuery(target));
-  if (answer && answer->status == 200) return std::move(answer->body);
-  if (answer) return Fail(Errc::kStorage, ErrorIn(answer->body));
+  if (answer) return ReadSnapshotResponse(std::move(*answer), target, std::cerr);
   if (answer.error().code != Errc::kNotFound) return std::unexpected(std::move(answer.error()));
   const StopRequest stop;
   GNEISS_ASSIGN_OR_RETURN(const engine::SnapshotReport report,
