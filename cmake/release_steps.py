@@ -122,7 +122,7 @@ STEPS = [
         "upgrade",
         5,
         "COMPAT_OTHER_BROKER=$(realpath ../old/build/bin/gneiss) "
-        f"{SUITE} cluster -- test_upgrade test_backup_upgrade",
+        f"{SUITE} cluster -- test_upgrade test_backup_upgrade test_snapshot_downgrade",
         WITH_LAST_RELEASE,
     ),
     Step("recipes", 10, f"{SUITE} recipes", OPTIMIZED),
