@@ -54,11 +54,12 @@ class DurabilityTest(unittest.TestCase):
     def test_other_transactions_cause_no_fsync(self) -> None:
         self.deploy(1, {})
         producer = RawProducer(self.call, "payer")
-        producer.begin("plain")
-        producer.send("plain", RECORD)
+        RawProducer(self.call).send("plain", RECORD)  # a partition's first write fsyncs
         with self.deployment.disks[self.deployment.nodes[0]].being(State.FSYNCS_HUNG):
+            producer.begin("plain")
+            producer.send("plain", RECORD)
             producer.end(commits=True)
-        self.assertEqual(list_offset(self.call, "plain"), 2)
+        self.assertEqual(list_offset(self.call, "plain"), 3)
 
     def test_other_topics_are_fsynced_before_the_decision_to_commit(self) -> None:
         first, second = (str(self.folder / "node-1" / name) for name in ("data", "data-2"))
@@ -124,7 +125,12 @@ class DurabilityTest(unittest.TestCase):
         producer.end(commits=True)
 
     def set_config(self, topic: str, name: str, value: str) -> None:
-        """Returns when each node has it, and is in the topic's ISR."""
+        """A node shows a config before its log has it, but applies changes one after another."""
+        self.publish_config(topic, name, value)
+        self.publish_config("plain", "retention.ms", "-1")
+
+    def publish_config(self, topic: str, name: str, value: str) -> None:
+        """Returns when each node shows it, and is in the topic's ISR."""
         resource = {"ResourceType": TOPIC, "ResourceName": topic}
         change = {"Configs": [{"Name": name, "Value": value}]}
         self.call("IncrementalAlterConfigs", 1, Resources=[resource | change])
