@@ -56,6 +56,20 @@ class ReleasesTest(unittest.TestCase):
                 data.start(follows_remedy=False)
                 data.check()
 
+    def test_the_newer_build_repairs_what_its_ldb_has_made_of_a_lost_manifest(self) -> None:
+        for name in ("store-00", "metadata"):
+            with self.subTest(name), stopped(1, "killed") as data:
+                (database,) = (one for one in data.databases if one.name == name)
+                for manifest in database.glob("MANIFEST-*"):
+                    manifest.unlink()
+                run(LDBS["other-ldb"], f"--db={database}", "repair")
+                repair = ["repair", f"--data_dir={database.parent}"]
+                refused = data.nodes.run(*repair)
+                self.assertIn("a newer RocksDB repair", refused.stdout + refused.stderr)
+                run(f"{OTHER_BUILD}/bin/gneiss", *repair)
+                data.start()
+                data.check_records()
+
     def test_the_plugin_says_that_it_is_in_another_release(self) -> None:
         for build, ldb in ((BUILD, "other-ldb"), (OTHER_BUILD, "ldb")):
             done = subprocess.run(

@@ -110,13 +110,17 @@ Status CheckTableFormats(const fs::path& database) {
   for (const fs::path& table : NumberedFiles(database, ".sst")) {
     const std::uint32_t version = ExtendedFooterVersionOf(table).value_or(0);
     if (version <= kTableFormatMax) continue;
-    return Fail(Errc::kUnsupportedVersion,
-                "a newer RocksDB has written " + table.string() + " with format_version " +
-                    std::to_string(version) + ", which RocksDB " +
-                    rocksdb::GetRocksVersionAsString() +
-                    " cannot read. Nothing is lost: stop the broker, and as "
-                    "docs/inspecting-data.md describes, rewrite the SSTs of " +
-                    database.string());
+    const char* const remedy =
+        CurrentManifest(database)
+            ? "Nothing is lost: stop the broker, and as docs/inspecting-data.md describes, "
+              "rewrite the SSTs of "
+            : "The MANIFEST is missing too: stop the broker, and as docs/inspecting-data.md "
+              "describes, let a build with a newer RocksDB repair ";
+    return Fail(Errc::kUnsupportedVersion, "a newer RocksDB has written " + table.string() +
+                                               " with format_version " + std::to_string(version) +
+                                               ", which RocksDB " +
+                                               rocksdb::GetRocksVersionAsString() +
+                                               " cannot read. " + remedy + database.string());
   }
   return {};
 }

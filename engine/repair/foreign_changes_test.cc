@@ -177,6 +177,10 @@ TEST_F(ForeignChangesTest, ANewerTableFormatIsNotRepairedAway) {
   ASSERT_FALSE(repaired);
   EXPECT_EQ(repaired.error().code, Errc::kUnsupportedVersion);
   EXPECT_THAT(repaired.error().detail, ::testing::HasSubstr("format_version 99"));
+  EXPECT_THAT(repaired.error().detail, ::testing::HasSubstr("rewrite the SSTs"));
+  for (const std::filesystem::path& manifest : ManifestsOf(Path())) remove(manifest);
+  EXPECT_THAT(RepairStore({.store = Path()}).error().detail,
+              ::testing::HasSubstr("a newer RocksDB repair"));
   EXPECT_TRUE(exists(table));
 }
 
