@@ -20,9 +20,11 @@ NO_PREFIX = b"/dev/null"
 
 
 def environment_of(build_dir: Path) -> Path | None:
-    """The conda environment in which that build was made."""
-    cache = (build_dir / "CMakeCache.txt").read_text()
-    named = re.search(r"^GNEISS_CONDA:\w+=(.+)$", cache, re.MULTILINE)
+    """The conda environment in which that build was made. Copied programs name none."""
+    cache = build_dir / "CMakeCache.txt"
+    if not cache.exists():
+        return None
+    named = re.search(r"^GNEISS_CONDA:\w+=(.+)$", cache.read_text(), re.MULTILINE)
     return Path(named[1]) if named else None
 
 

@@ -4,6 +4,7 @@
 
 import pathlib
 import sys
+import tempfile
 import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
@@ -19,6 +20,15 @@ class VendorTest(unittest.TestCase):
     def test_a_prefix_that_cannot_be_replaced_is_refused(self) -> None:
         with self.assertRaises(SystemExit):
             vendor.without_prefix(b"/env/ssl\0", b"/env")
+
+    def test_only_a_build_that_names_an_environment_has_one(self) -> None:
+        with tempfile.TemporaryDirectory() as name:
+            build = pathlib.Path(name)
+            self.assertIsNone(vendor.environment_of(build))
+            (build / "CMakeCache.txt").write_text("GNEISS_CONDA:PATH=\n")
+            self.assertIsNone(vendor.environment_of(build))
+            (build / "CMakeCache.txt").write_text("GNEISS_CONDA:PATH=/my/build-conda\n")
+            self.assertEqual(vendor.environment_of(build), pathlib.Path("/my/build-conda"))
 
 
 if __name__ == "__main__":
