@@ -20,11 +20,13 @@ build() {
 
 suites() {
   local mixed=$old-suites theirs=(compat-tests docs README.md)
-  rm -rf "$mixed"
-  mkdir -p "$mixed/build/tests" "$old/build/compat"
+  # The fetched clients in build/compat stay. It is no link, since a suite compares paths in it.
+  mkdir -p "$mixed/build"
+  find "$mixed" "$mixed/build" -mindepth 1 -maxdepth 1 ! -name build ! -name compat -exec rm -rf {} +
+  mkdir "$mixed/build/tests"
   git archive HEAD -- "${theirs[@]/#/:!}" | tar -x -C "$mixed"
   git archive "$commit" -- "${theirs[@]}" | tar -x -C "$mixed"
-  ln -s "$new"/build/{bin,lib,THIRD_PARTY_NOTICES} "$old/build/compat" "$mixed/build/"
+  ln -s "$new"/build/{bin,lib,THIRD_PARTY_NOTICES} "$mixed/build/"
   ln -s "$new"/build/tests/* "$mixed/build/tests/"
   ln -sf "$old"/build/tests/*compat_* "$mixed/build/tests/"
   # The entries of the subfolders test libraries, which would be the release's own.
