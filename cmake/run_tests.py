@@ -36,6 +36,7 @@ GOOGLETEST_SKIP = re.compile(
     r"^\S+: Skipped\n(.*)\n(?:.*\n)*?\[  SKIPPED \] (\S+).* \(\d+ ms\)$", re.MULTILINE
 )
 FAILURE = re.compile(r"^(\S+: Failure$|F\d+ |FAIL: |ERROR: |.*Sanitizer: )", re.MULTILINE)
+MATRIX_FAILURE = re.compile(r"^FAILED (\S+) in .*\nTraceback .*\n(?: .*\n)*(.*)", re.MULTILINE)
 EXCERPT_CHARACTERS = 2000
 
 
@@ -76,10 +77,19 @@ def unmatched(entries: Sequence[Entry], regexes: list[str]) -> Iterator[str]:
             yield f"failed: no entry matches {regex}"
 
 
+def failed_cases(output: str) -> list[str]:
+    """A case of the damage matrix is named with its error. A failure without a name is ""."""
+    cases = {f"{case}: {error}" for case, error in MATRIX_FAILURE.findall(output)}
+    rest = MATRIX_FAILURE.sub("", output)
+    if not cases or retry_policy.FAILURE.search(rest):
+        cases |= {failure.case for failure in retry_policy.failures(rest)}
+    return sorted(cases)
+
+
 def excuse_expected(entry: Entry, expected: pathlib.Path) -> Entry:
     if not entry.failure or retry_policy.crash(entry):
         return entry
-    cases = sorted({failure.case for failure in retry_policy.failures(entry.output)})
+    cases = failed_cases(entry.output)
     if not all(case and is_listed(f"{entry.name}: {case}", expected) for case in cases):
         return entry
     excuses = "".join(f"\nexcused: {case} fails, as {expected.name} expects" for case in cases)
