@@ -148,18 +148,27 @@ class Stopped:
             node.log.unlink()
             self.nodes.start(node)
 
-        def is_ready() -> bool:
+        def next_remedy() -> tuple[Node, re.Match[str]] | None:
             for node in self.nodes.nodes:
                 if named := REMEDY.search(node.log.read_text(errors="replace")):
-                    assert follows_remedy, named[0]
-                    node.kill()
-                    rewrite_tables(*named.groups())
-                    node.log.unlink()
-                    self.nodes.start(node)
-                    return False
+                    return node, named
+            return None
+
+        def is_ready() -> bool:
             return not any(map(why_not_ready, self.nodes.nodes))
 
-        wait_until(is_ready, self.nodes.nodes[0].log_tail, SECONDS)
+        followed = set()
+        while True:  # the time of a remedy, which starts a JVM, is not the brokers'
+            wait_until(lambda: next_remedy() or is_ready(), self.nodes.nodes[0].log_tail, SECONDS)
+            if not (remedy := next_remedy()):
+                return
+            node, named = remedy
+            assert follows_remedy and named.groups() not in followed, named[0]
+            followed.add(named.groups())
+            node.kill()
+            rewrite_tables(*named.groups())
+            node.log.unlink()
+            self.nodes.start(node)
 
     def check_records(self) -> None:
         for node in self.nodes.nodes:
