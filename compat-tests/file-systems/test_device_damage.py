@@ -11,8 +11,12 @@ from harness.raw_producer import produce
 from harness.waiting import wait_until
 from volume_case import VolumeCase
 
-NO_SCAN = {"gneiss.log.scan.bytes.per.second": "0"}
-FAST_SCAN = {"gneiss.log.scan.interval.ms": "0", "gneiss.log.scan.bytes.per.second": "100000000"}
+# A flush changes the kind of file, and writes a segment's last page anew from the page cache.
+NO_SCAN = {"gneiss.log.scan.bytes.per.second": "0", "gneiss.log.idle.flush.ms": "0"}
+FAST_SCAN = NO_SCAN | {
+    "gneiss.log.scan.interval.ms": "0",
+    "gneiss.log.scan.bytes.per.second": "100000000",
+}
 VICTIM = b"victim"
 LARGE = b"." * 500_000
 
@@ -23,6 +27,15 @@ class DeviceDamageTest(VolumeCase):
 
     def test_verify_and_repair_of_a_segment(self) -> None:
         self._check_verify_and_repair("open")
+
+    def test_damage_in_a_segment_is_found_after_its_ingestion(self) -> None:
+        self.deploy(1, NO_SCAN)
+        self._write("open")
+        produce(self.call, "orders", records.batch([LARGE]))  # fills the page of VICTIM
+        self.volumes[0].damage(VICTIM)
+        self.deployment.run("flush", f"--data_dir={self.volumes[0].path}").check_returncode()
+        self.assertEqual(self._files("open"), [])
+        self.assertIn("orders-0 on broker 1 is damaged", self._verify().stdout)
 
     def test_a_cluster_repairs_an_sst(self) -> None:
         self._check_cluster_repairs("sst")
