@@ -132,6 +132,8 @@ Result<std::shared_ptr<Database>> Database::Open(
     status = database->OpenPastDamage(path, options, special);
   }
   database->file_system_->EndOpening();
+  // A build with a newer RocksDB may have run since that other program.
+  if (!status.ok()) GNEISS_RETURN_IF_ERROR(CheckTableFormats(path));
   const Status opened = FromRocks(status, "open " + path.string());
   if (!opened && before && IsFullDisk(opened.error()))
     RemoveFilesOfFailedOpen(path, *before, *base);

@@ -202,7 +202,10 @@ bool RocksFileSystem::ReplaceUnreadableTables(const rocksdb::Status& failure) {
   MutexLock lock(mutex_);
   tables.merge(std::exchange(tables_asked_for_, {}));
   std::erase_if(tables, IsReadableTable);
-  if (tables.empty()) return false;
+  const auto is_too_new = [](const std::string& table) {
+    return ExtendedFooterVersionOf(table).value_or(0) > kTableFormatMax;
+  };
+  if (tables.empty() || std::ranges::any_of(tables, is_too_new)) return false;
   const std::filesystem::path store = std::filesystem::path(*tables.begin()).parent_path();
   ManifestScan manifest = ScanManifests(store);
   // RocksDB deletes files that the MANIFEST does not name. If that is older than they are, they are

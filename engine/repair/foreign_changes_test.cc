@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/database/database.h"
 #include "engine/files/manifest_scan.h"
 #include "engine/files/numbered_files.h"
 #include "engine/files/sst_format.h"
@@ -163,6 +164,20 @@ TEST_F(ForeignChangesTest, TheRemedyForANewerTableFormatFindsRocksDbsRepairUndon
   EXPECT_TRUE(CheckNoRepairDbToUndo(Path()));
   std::vector<std::string> names;
   EXPECT_TRUE(rocksdb::DB::ListColumnFamilies(rocksdb::Options(), Path(), &names).ok());
+}
+
+// A build with a newer RocksDB reads such an SST, and leaves SYNCED as we do.
+TEST_F(ForeignChangesTest, ANewerTableFormatIsNoDamageAfterAnotherBuildHasRun) {
+  AppendOld();
+  Flush();
+  Close();
+  const std::filesystem::path table = NumberedFiles(Path(), ".sst").front();
+  OverwriteFooter(table, kVersionAt, "\x63");
+  OverwriteFooter(table, 1, {">\0z\0", 4});
+  const rocksdb::Options options;
+  const auto opened = Database::Open(Path(), options, options, {}, rocksdb::FileSystem::Default());
+  ASSERT_FALSE(opened);
+  EXPECT_THAT(opened.error().detail, ::testing::HasSubstr("rewrite the SSTs"));
 }
 
 TEST_F(ForeignChangesTest, ANewerTableFormatIsNotRepairedAway) {
