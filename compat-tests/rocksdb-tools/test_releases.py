@@ -10,7 +10,7 @@ import tempfile
 import unittest
 from unittest import mock
 
-from test_tools import BUILD, LDBS, OTHER_BUILD, WORK, families_of, run, stopped
+from test_tools import BUILD, HERE, LDBS, OTHER_BUILD, WORK, families_of, java, run, stopped
 
 
 def keys_and_values(ldb: str, database: pathlib.Path) -> dict[str, list[str]]:
@@ -20,6 +20,11 @@ def keys_and_values(ldb: str, database: pathlib.Path) -> dict[str, list[str]]:
         family: [one for one in run(*scan, f"--column_family={family}").split() if "0x" in one]
         for family in families_of(database)
     }
+
+
+def remove_manifests(database: pathlib.Path) -> None:
+    for manifest in database.glob("MANIFEST-*"):
+        manifest.unlink()
 
 
 class ReleasesTest(unittest.TestCase):
@@ -56,13 +61,26 @@ class ReleasesTest(unittest.TestCase):
                 data.start(follows_remedy=False)
                 data.check()
 
-    def test_the_newer_build_repairs_what_its_ldb_has_made_of_a_lost_manifest(self) -> None:
+    def test_no_ldb_repair_of_a_lost_manifest_changes_what_is_served(self) -> None:
+        for name, ldb in itertools.product(("store-00", "metadata"), ("ldb", "other-ldb")):
+            with self.subTest(f"{name}, {ldb}"), stopped(1, "killed") as data:
+                (database,) = (one for one in data.databases if one.name == name)
+                remove_manifests(database)
+                run(LDBS[ldb], f"--db={database}", "repair", check=False)
+                data.nodes.run("repair", f"--data_dir={database.parent}").check_returncode()
+                data.start(follows_remedy=False)
+                data.check_records()
+
+    def test_the_newer_build_repairs_newer_ssts_without_a_manifest(self) -> None:
         for name in ("store-00", "metadata"):
             with self.subTest(name), stopped(1, "killed") as data:
                 (database,) = (one for one in data.databases if one.name == name)
-                for manifest in database.glob("MANIFEST-*"):
-                    manifest.unlink()
-                run(LDBS["other-ldb"], f"--db={database}", "repair")
+                data.start()
+                data.model.commit_open_transaction()  # or the repair would set it aside
+                data.check_records()
+                data.end("killed")
+                run(*java(), HERE / "DefaultOpen.java", database)
+                remove_manifests(database)
                 repair = ["repair", f"--data_dir={database.parent}"]
                 refused = data.nodes.run(*repair)
                 self.assertIn("a newer RocksDB repair", refused.stdout + refused.stderr)

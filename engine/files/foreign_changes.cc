@@ -9,7 +9,9 @@
 #include <vector>
 
 #include <algorithm>
+#include <fstream>
 #include <string>
+#include <string_view>
 #include <system_error>
 
 #include "engine/base/rocks_status.h"
@@ -58,6 +60,30 @@ ArchivedLogs ArchivedByRepairDb(const fs::path& database) {
   return logs;
 }
 
+// Looks at the bytes of the SST's properties, since our RocksDB may be too old to open it. They are
+// behind the records, and the name of the property has lost a prefix.
+bool IsWrittenByRepairDb(const fs::path& table) {
+  constexpr std::streamoff kTailBytes = 4096;
+  constexpr std::string_view kProperty = "db.identity";
+  std::ifstream file(table, std::ios::binary | std::ios::ate);
+  const std::streamoff bytes = std::clamp<std::streamoff>(file.tellg(), 0, kTailBytes);
+  std::string tail(static_cast<std::size_t>(bytes), '\0');
+  file.seekg(-bytes, std::ios::end).read(tail.data(), bytes);
+  const std::size_t at = tail.rfind(kProperty);
+  return at != std::string::npos && tail.substr(at + kProperty.size()).starts_with("DB Repairer");
+}
+
+// The SSTs that RepairDB has made of the WAL. They also have records that the log cleaner has
+// removed since, so a salvage must not take them for the newest state.
+std::vector<fs::path> ConvertedWals(const fs::path& database, const ArchivedLogs& logs) {
+  std::vector<fs::path> tables = NumberedFiles(database, ".sst");
+  const std::uint64_t last_wal = FileNumberOf(logs.wals.back().filename());
+  std::erase_if(tables, [&](const fs::path& one) {
+    return FileNumberOf(one.filename()) < last_wal || !IsWrittenByRepairDb(one);
+  });
+  return tables;
+}
+
 Status RemoveAll(const std::vector<fs::path>& paths) {
   for (const fs::path& path : paths) {
     std::error_code error;
@@ -93,6 +119,7 @@ Status RestoreArchived(const fs::path& database, const ArchivedLogs& logs) {
   GNEISS_RETURN_IF_ERROR(RemoveAll({database / "CURRENT"}));
   if (logs.manifests.size() == 1) GNEISS_RETURN_IF_ERROR(LinkInto(database, logs.manifests));
   GNEISS_RETURN_IF_ERROR(LinkInto(database, NumberedFiles(lost, ".sst")));
+  GNEISS_RETURN_IF_ERROR(RemoveAll(ConvertedWals(database, logs)));
   GNEISS_RETURN_IF_ERROR(SyncDirectory(database));
   // Our open may yet fail and send the operator to another program, which needs CURRENT.
   GNEISS_RETURN_IF_ERROR(FromRocks(RestoreCurrent(database, *rocksdb::FileSystem::Default()),
@@ -131,7 +158,6 @@ Status CheckNoRepairDbToUndo(const fs::path& database) {
                                   " to lost/: start the broker once, which undoes that");
 }
 
-// The SSTs that RepairDB has made of the WAL are not in the old MANIFEST, so RocksDB deletes them.
 // Without exactly one old MANIFEST the database is left with none, and so is salvaged.
 Status UndoRepairDb(const fs::path& database) {
   if (ArchivedByRepairDb(database).wals.empty()) return {};

@@ -116,6 +116,21 @@ TEST_F(ForeignChangesTest, ARepairOfAStoreWithoutItsManifestLosesNothing) {
   EXPECT_EQ(ReadAll().size(), 1u);
 }
 
+TEST_F(ForeignChangesTest, TheUndoRemovesTheSstsOfTheRepairAndNoOthers) {
+  AppendOld();
+  Flush();
+  AppendOld();
+  Close();
+  const std::vector<std::filesystem::path> before = NumberedFiles(Path(), ".sst");
+  remove(ManifestsOf(Path()).back());
+  RepairElsewhere();
+  ASSERT_NE(NumberedFiles(Path(), ".sst"), before);
+  ASSERT_TRUE(UndoRepairDb(Path()));
+  EXPECT_EQ(NumberedFiles(Path(), ".sst"), before);
+  Open();
+  EXPECT_EQ(ReadAll().size(), 2u);
+}
+
 TEST_F(ForeignChangesTest, WithoutOurSyncedSizesARepairIsOnlyReported) {
   Close();
   RepairElsewhere();
@@ -153,6 +168,7 @@ TEST_F(ForeignChangesTest, ARepairIsNotUndoneOnceTheStoreHasBeenUsed) {
 
 TEST_F(ForeignChangesTest, TheRemedyForANewerTableFormatFindsRocksDbsRepairUndone) {
   AppendOld();
+  Flush();
   Close();
   RepairElsewhere();
   const std::filesystem::path table = NumberedFiles(Path(), ".sst").front();
