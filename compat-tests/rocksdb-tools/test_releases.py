@@ -10,7 +10,18 @@ import tempfile
 import unittest
 from unittest import mock
 
-from test_tools import BUILD, HERE, LDBS, OTHER_BUILD, WORK, families_of, java, run, stopped
+from test_tools import (
+    BUILD,
+    HERE,
+    LDBS,
+    OTHER_BUILD,
+    WORK,
+    families_of,
+    java,
+    remove_manifests,
+    run,
+    stopped,
+)
 
 
 def keys_and_values(ldb: str, database: pathlib.Path) -> dict[str, list[str]]:
@@ -20,11 +31,6 @@ def keys_and_values(ldb: str, database: pathlib.Path) -> dict[str, list[str]]:
         family: [one for one in run(*scan, f"--column_family={family}").split() if "0x" in one]
         for family in families_of(database)
     }
-
-
-def remove_manifests(database: pathlib.Path) -> None:
-    for manifest in database.glob("MANIFEST-*"):
-        manifest.unlink()
 
 
 class ReleasesTest(unittest.TestCase):

@@ -103,6 +103,11 @@ def rewrite_tables(format_version: str, database: str) -> None:
         run(*java(), ROOT / "docs/examples/rocksdb/RewriteTables.java", database)
 
 
+def remove_manifests(database: pathlib.Path) -> None:
+    for manifest in database.glob("MANIFEST-*"):
+        manifest.unlink()
+
+
 def families_of(database: pathlib.Path) -> list[str]:
     listed = run(LDBS["gneiss-ldb"], f"--db={database}", "list_column_families")
     return re.findall(r"[^{}, ]+", listed.splitlines()[-1])
@@ -239,8 +244,7 @@ class ToolsTest(unittest.TestCase):
     def test_root_repairs_as_the_owner_of_the_data(self) -> None:
         with stopped(1, "stopped") as data, tempfile.TemporaryDirectory() as folder:
             copy = shutil.copytree(data.databases[0].parent, pathlib.Path(folder, "data"))
-            for manifest in copy.glob("store-00/MANIFEST-*"):
-                manifest.unlink()
+            remove_manifests(copy / "store-00")
             run("chown", "-R", f"{NOBODY}:{NOBODY}", copy)
             refused = data.nodes.run("repair", f"--data_dir={copy}")
             self.assertIn(f"belongs to the user {NOBODY}", refused.stderr)

@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <fstream>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <system_error>
@@ -21,7 +22,6 @@
 #include "engine/files/numbered_files.h"
 #include "engine/files/synced_sizes.h"
 #include "engine/files/unreadable_table.h"
-#include "engine/rocks/rocksdb_releases.h"
 
 namespace gneiss::engine {
 namespace {
@@ -135,8 +135,8 @@ Status RestoreArchived(const fs::path& database, const ArchivedLogs& logs) {
 
 Status CheckTableFormats(const fs::path& database) {
   for (const fs::path& table : NumberedFiles(database, ".sst")) {
-    const std::uint32_t version = ExtendedFooterVersionOf(table).value_or(0);
-    if (version <= kTableFormatMax) continue;
+    const std::optional<std::uint32_t> version = UnsupportedFormatVersionOf(table);
+    if (!version) continue;
     const char* const remedy =
         CurrentManifest(database)
             ? "Nothing is lost: stop the broker, and as docs/inspecting-data.md describes, "
@@ -144,7 +144,7 @@ Status CheckTableFormats(const fs::path& database) {
             : "The MANIFEST is missing too: stop the broker, and as docs/inspecting-data.md "
               "describes, let a build with a newer RocksDB repair ";
     return Fail(Errc::kUnsupportedVersion, "a newer RocksDB has written " + table.string() +
-                                               " with format_version " + std::to_string(version) +
+                                               " with format_version " + std::to_string(*version) +
                                                ", which RocksDB " +
                                                rocksdb::GetRocksVersionAsString() +
                                                " cannot read. " + remedy + database.string());

@@ -203,7 +203,7 @@ bool RocksFileSystem::ReplaceUnreadableTables(const rocksdb::Status& failure) {
   tables.merge(std::exchange(tables_asked_for_, {}));
   std::erase_if(tables, IsReadableTable);
   const auto is_too_new = [](const std::string& table) {
-    return ExtendedFooterVersionOf(table).value_or(0) > kTableFormatMax;
+    return UnsupportedFormatVersionOf(table).has_value();
   };
   if (tables.empty() || std::ranges::any_of(tables, is_too_new)) return false;
   const std::filesystem::path store = std::filesystem::path(*tables.begin()).parent_path();

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "engine/files/sst_format.h"
+#include "engine/rocks/rocksdb_releases.h"
 
 namespace gneiss::engine {
 namespace {
@@ -88,6 +89,11 @@ std::optional<sst::Footer> FooterOf(const std::string& name) {
 std::optional<std::uint32_t> ExtendedFooterVersionOf(const std::string& name) {
   const std::optional<FooterText> footer = ReadFooterText(name);
   return footer ? sst::ExtendedFooterVersion(footer->text()) : std::nullopt;
+}
+
+std::optional<std::uint32_t> UnsupportedFormatVersionOf(const std::string& name) {
+  const std::optional<std::uint32_t> version = ExtendedFooterVersionOf(name);
+  return version > kTableFormatMax ? version : std::nullopt;
 }
 
 rocksdb::Status OpenTable(const std::string& name, rocksdb::SstFileReader& reader,

@@ -22,6 +22,8 @@ namespace gneiss::engine {
 std::optional<sst::Footer> FooterOf(const std::string& name);
 // The format_version of an SST that has the footer of version 6 and later. We write none.
 std::optional<std::uint32_t> ExtendedFooterVersionOf(const std::string& name);
+// The same, but only if it is too new for the RocksDB of this build.
+std::optional<std::uint32_t> UnsupportedFormatVersionOf(const std::string& name);
 
 // Opens a file by itself. RocksDB would believe a damaged footer, and ask for more memory than
 // there is, or read without looking at checksums. The latter is better than nothing for a repair.

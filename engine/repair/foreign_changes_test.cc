@@ -58,6 +58,11 @@ class ForeignChangesTest : public testing::LogFixture {
     file.seekp(static_cast<std::streamoff>(file_size(table) - sst::kFooterBytes + at));
     file << bytes;
   }
+
+  static void GiveFormatVersion99(const std::filesystem::path& table) {
+    OverwriteFooter(table, kVersionAt, "\x63");
+    OverwriteFooter(table, 1, {">\0z\0", 4});  // the magic number of an extended footer
+  }
 };
 
 TEST_F(ForeignChangesTest, AnSstWithoutOurPropertiesExpires) {
@@ -171,9 +176,7 @@ TEST_F(ForeignChangesTest, TheRemedyForANewerTableFormatFindsRocksDbsRepairUndon
   Flush();
   Close();
   RepairElsewhere();
-  const std::filesystem::path table = NumberedFiles(Path(), ".sst").front();
-  OverwriteFooter(table, kVersionAt, "\x63");
-  OverwriteFooter(table, 1, {">\0z\0", 4});
+  GiveFormatVersion99(NumberedFiles(Path(), ".sst").front());
   EXPECT_THAT(RepairStore({.store = Path(), .dry_run = true}).error().detail,
               ::testing::HasSubstr("lost/"));
   EXPECT_EQ(RepairStore({.store = Path()}).error().code, Errc::kUnsupportedVersion);
@@ -187,9 +190,7 @@ TEST_F(ForeignChangesTest, ANewerTableFormatIsNoDamageAfterAnotherBuildHasRun) {
   AppendOld();
   Flush();
   Close();
-  const std::filesystem::path table = NumberedFiles(Path(), ".sst").front();
-  OverwriteFooter(table, kVersionAt, "\x63");
-  OverwriteFooter(table, 1, {">\0z\0", 4});
+  GiveFormatVersion99(NumberedFiles(Path(), ".sst").front());
   const rocksdb::Options options;
   const auto opened = Database::Open(Path(), options, options, {}, rocksdb::FileSystem::Default());
   ASSERT_FALSE(opened);
@@ -203,7 +204,7 @@ TEST_F(ForeignChangesTest, ANewerTableFormatIsNotRepairedAway) {
   const std::filesystem::path table = NumberedFiles(Path(), ".sst").front();
   OverwriteFooter(table, kVersionAt, "\x63");
   EXPECT_TRUE(CheckTableFormats(Path())) << "that alone is damage";
-  OverwriteFooter(table, 1, {">\0z\0", 4});
+  GiveFormatVersion99(table);
   const Result<RepairReport> repaired = RepairStore({.store = Path()});
   ASSERT_FALSE(repaired);
   EXPECT_EQ(repaired.error().code, Errc::kUnsupportedVersion);
