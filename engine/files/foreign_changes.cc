@@ -62,26 +62,35 @@ ArchivedLogs ArchivedByRepairDb(const fs::path& database) {
 
 // Looks at the bytes of the SST's properties, since our RocksDB may be too old to open it. They are
 // behind the records, and the name of the property has lost a prefix.
-bool IsWrittenByRepairDb(const fs::path& table) {
+Result<bool> IsWrittenByRepairDb(const fs::path& table) {
   constexpr std::streamoff kTailBytes = 4096;
   constexpr std::string_view kProperty = "db.identity";
   std::ifstream file(table, std::ios::binary | std::ios::ate);
   const std::streamoff bytes = std::clamp<std::streamoff>(file.tellg(), 0, kTailBytes);
   std::string tail(static_cast<std::size_t>(bytes), '\0');
   file.seekg(-bytes, std::ios::end).read(tail.data(), bytes);
+  if (!file) {
+    return Fail(Errc::kStorage,
+                "cannot read " + table.string() + ", which RocksDB's repair may have written");
+  }
   const std::size_t at = tail.rfind(kProperty);
   return at != std::string::npos && tail.substr(at + kProperty.size()).starts_with("DB Repairer");
 }
 
 // The SSTs that RepairDB has made of the WAL. They also have records that the log cleaner has
 // removed since, so a salvage must not take them for the newest state.
-std::vector<fs::path> ConvertedWals(const fs::path& database, const ArchivedLogs& logs) {
-  std::vector<fs::path> tables = NumberedFiles(database, ".sst");
+Result<std::vector<fs::path>> ConvertedWals(const fs::path& database, const ArchivedLogs& logs) {
+  std::error_code error;
+  const std::vector<fs::path> tables = NumberedFiles(database, ".sst", error);
+  if (error) return FromSystem(error, "list " + database.string());
   const std::uint64_t last_wal = FileNumberOf(logs.wals.back().filename());
-  std::erase_if(tables, [&](const fs::path& one) {
-    return FileNumberOf(one.filename()) < last_wal || !IsWrittenByRepairDb(one);
-  });
-  return tables;
+  std::vector<fs::path> converted;
+  for (const fs::path& table : tables) {
+    if (FileNumberOf(table.filename()) < last_wal) continue;
+    GNEISS_ASSIGN_OR_RETURN(const bool is_converted, IsWrittenByRepairDb(table));
+    if (is_converted) converted.push_back(table);
+  }
+  return converted;
 }
 
 Status RemoveAll(const std::vector<fs::path>& paths) {
@@ -119,7 +128,8 @@ Status RestoreArchived(const fs::path& database, const ArchivedLogs& logs) {
   GNEISS_RETURN_IF_ERROR(RemoveAll({database / "CURRENT"}));
   if (logs.manifests.size() == 1) GNEISS_RETURN_IF_ERROR(LinkInto(database, logs.manifests));
   GNEISS_RETURN_IF_ERROR(LinkInto(database, NumberedFiles(lost, ".sst")));
-  GNEISS_RETURN_IF_ERROR(RemoveAll(ConvertedWals(database, logs)));
+  GNEISS_ASSIGN_OR_RETURN(const std::vector<fs::path> converted, ConvertedWals(database, logs));
+  GNEISS_RETURN_IF_ERROR(RemoveAll(converted));
   GNEISS_RETURN_IF_ERROR(SyncDirectory(database));
   // Our open may yet fail and send the operator to another program, which needs CURRENT.
   GNEISS_RETURN_IF_ERROR(FromRocks(RestoreCurrent(database, *rocksdb::FileSystem::Default()),

@@ -136,6 +136,24 @@ TEST_F(ForeignChangesTest, TheUndoRemovesTheSstsOfTheRepairAndNoOthers) {
   EXPECT_EQ(ReadAll().size(), 2u);
 }
 
+TEST_F(ForeignChangesTest, TheUndoFailsUntilItCanReadTheSstsOfTheRepair) {
+  AppendOld();
+  Close();
+  const std::vector<std::filesystem::path> before = NumberedFiles(Path(), ".sst");
+  RepairElsewhere();
+  const std::filesystem::path converted = NumberedFiles(Path(), ".sst").back();
+  rename(converted, dir_ / "away");
+  create_symlink(dir_ / "missing", converted);
+  const Status undone = UndoRepairDb(Path());
+  ASSERT_FALSE(undone);
+  EXPECT_THAT(undone.error().detail, ::testing::HasSubstr("cannot read " + converted.string()));
+  rename(dir_ / "away", converted);
+  ASSERT_TRUE(UndoRepairDb(Path()));
+  EXPECT_EQ(NumberedFiles(Path(), ".sst"), before);
+  Open();
+  EXPECT_EQ(ReadAll().size(), 1u);
+}
+
 TEST_F(ForeignChangesTest, WithoutOurSyncedSizesARepairIsOnlyReported) {
   Close();
   RepairElsewhere();
