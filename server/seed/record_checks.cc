@@ -4,6 +4,7 @@
 #include "protocol/messages/incremental_alter_configs.h"
 #include "server/config/config_change.h"
 #include "server/config/event_topics.h"
+#include "server/metadata/metadata_source.h"
 #include "server/seed/apply.h"
 
 namespace gneiss::seed {
