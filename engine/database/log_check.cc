@@ -84,7 +84,10 @@ Status CheckManifestFile(const fs::path& database, SyncedSizes::Sizes& synced, L
 }  // namespace
 
 std::vector<fs::path> LogCheck::OwnWals(const fs::path& database) const {
-  std::vector<fs::path> wals = NumberedFiles(database, ".log");
+  std::vector<fs::path> wals;
+  wals.reserve(wal_sizes.size());
+  for (const auto& [name, size] : wal_sizes) wals.push_back(database / name);
+  std::ranges::sort(wals, ByNumber());
   for (const Damage& damage : of_wal) {
     if (damage.is_foreign) std::erase(wals, database / damage.file);
   }
@@ -101,7 +104,7 @@ Result<LogCheck> CheckLogFiles(const fs::path& database) {
   LogCheck check;
   SyncedSizes::Sizes synced = SyncedSizes::Read(database);
   GNEISS_RETURN_IF_ERROR(CheckManifestFile(database, synced, check));
-  const std::vector<fs::path> wals = NumberedFiles(database, ".log");
+  GNEISS_ASSIGN_OR_RETURN(const auto wals, ListNumberedFiles(database, ".log"));
   for (const fs::path& wal : wals) {
     const bool may_be_torn = synced.contains(wal.filename()) || wal == wals.back();
     GNEISS_ASSIGN_OR_RETURN(check.wal_sizes[wal.filename()],

@@ -29,7 +29,7 @@ struct LogCheck {
   Status ToStatus(const std::filesystem::path& database) const;
 };
 
-// Reads these files, and writes nothing. Errors: kStorage if one cannot be opened.
+// Reads these files, and writes nothing. Errors: kStorage if one cannot be listed or opened.
 Result<LogCheck> CheckLogFiles(const std::filesystem::path& database);
 
 }  // namespace gneiss::engine

@@ -80,9 +80,7 @@ Result<bool> IsWrittenByRepairDb(const fs::path& table) {
 // The SSTs that RepairDB has made of the WAL. They also have records that the log cleaner has
 // removed since, so a salvage must not take them for the newest state.
 Result<std::vector<fs::path>> ConvertedWals(const fs::path& database, const ArchivedLogs& logs) {
-  std::error_code error;
-  const std::vector<fs::path> tables = NumberedFiles(database, ".sst", error);
-  if (error) return FromSystem(error, "list " + database.string());
+  GNEISS_ASSIGN_OR_RETURN(const auto tables, ListNumberedFiles(database, ".sst"));
   const std::uint64_t last_wal = FileNumberOf(logs.wals.back().filename());
   std::vector<fs::path> converted;
   for (const fs::path& table : tables) {
@@ -127,7 +125,8 @@ Status RestoreArchived(const fs::path& database, const ArchivedLogs& logs) {
   GNEISS_RETURN_IF_ERROR(RemoveAll(ManifestsOf(database)));
   GNEISS_RETURN_IF_ERROR(RemoveAll({database / "CURRENT"}));
   if (logs.manifests.size() == 1) GNEISS_RETURN_IF_ERROR(LinkInto(database, logs.manifests));
-  GNEISS_RETURN_IF_ERROR(LinkInto(database, NumberedFiles(lost, ".sst")));
+  GNEISS_ASSIGN_OR_RETURN(const auto archived_tables, ListNumberedFiles(lost, ".sst"));
+  GNEISS_RETURN_IF_ERROR(LinkInto(database, archived_tables));
   GNEISS_ASSIGN_OR_RETURN(const std::vector<fs::path> converted, ConvertedWals(database, logs));
   GNEISS_RETURN_IF_ERROR(RemoveAll(converted));
   GNEISS_RETURN_IF_ERROR(SyncDirectory(database));
@@ -144,7 +143,8 @@ Status RestoreArchived(const fs::path& database, const ArchivedLogs& logs) {
 }  // namespace
 
 Status CheckTableFormats(const fs::path& database) {
-  for (const fs::path& table : NumberedFiles(database, ".sst")) {
+  GNEISS_ASSIGN_OR_RETURN(const auto tables, ListNumberedFiles(database, ".sst"));
+  for (const fs::path& table : tables) {
     const std::optional<std::uint32_t> version = UnsupportedFormatVersionOf(table);
     if (!version) continue;
     const char* const remedy =

@@ -8,6 +8,9 @@
 #include <string>
 #include <vector>
 
+#include "engine/base/rocks_status.h"
+#include "protocol/base/result.h"
+
 namespace gneiss::engine {
 
 // The files of one kind in a database's directory, oldest first. RocksDB numbers them, with leading
@@ -41,6 +44,15 @@ inline std::vector<std::filesystem::path> NumberedFiles(const std::filesystem::p
     if (it->path().extension() == extension) files.push_back(it->path());
   }
   std::ranges::sort(files, ByNumber());
+  return files;
+}
+
+// For a caller that decides which records are kept. Errors: kStorage.
+inline Result<std::vector<std::filesystem::path>> ListNumberedFiles(
+    const std::filesystem::path& database, const char* extension) {
+  std::error_code error;
+  std::vector<std::filesystem::path> files = NumberedFiles(database, extension, error);
+  if (error) return FromSystem(error, "list " + database.string());
   return files;
 }
 

@@ -29,7 +29,8 @@ using MappedSegments = std::map<std::string, std::vector<MappedSegment>>;  // by
 Result<MappedSegments> MapSegments(const std::filesystem::path& store, std::string_view family) {
   std::set<SegmentFile> files;
   for (int listing = 0; listing < 2; ++listing) {
-    for (const SegmentFile& file : SegmentsOf(store)) files.insert({file.family_id, file.begin});
+    GNEISS_ASSIGN_OR_RETURN(const auto listed, ListSegments(store));
+    for (const SegmentFile& file : listed) files.insert({file.family_id, file.begin});
   }
   MappedSegments mapped;
   if (files.empty()) return mapped;

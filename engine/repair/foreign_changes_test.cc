@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "engine/database/database.h"
+#include "engine/database/log_check.h"
 #include "engine/files/manifest_scan.h"
 #include "engine/files/numbered_files.h"
 #include "engine/files/sst_format.h"
@@ -18,6 +19,7 @@
 #include "engine/rocks/rocksdb_releases.h"
 #include "engine/snapshot/directory_copy.h"
 #include "engine/testing/log_fixture.h"
+#include "engine/testing/unlistable_directory.h"
 
 namespace gneiss::engine {
 namespace {
@@ -152,6 +154,13 @@ TEST_F(ForeignChangesTest, TheUndoFailsUntilItCanReadTheSstsOfTheRepair) {
   EXPECT_EQ(NumberedFiles(Path(), ".sst"), before);
   Open();
   EXPECT_EQ(ReadAll().size(), 1u);
+}
+
+TEST_F(ForeignChangesTest, AStoreThatCannotBeListedPassesNoCheck) {
+  Close();
+  const testing::UnlistableDirectory unlistable(Path());
+  EXPECT_FALSE(CheckTableFormats(Path()));
+  EXPECT_FALSE(CheckLogFiles(Path()));
 }
 
 TEST_F(ForeignChangesTest, WithoutOurSyncedSizesARepairIsOnlyReported) {

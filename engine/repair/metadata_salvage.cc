@@ -25,7 +25,7 @@ Result<bool> MetadataSalvage::Check() {
       if (!table.family.empty()) tables_.push_back(source_ / name);
     }
   } else {
-    tables_ = NumberedFiles(source_, ".sst");
+    GNEISS_ASSIGN_OR_RETURN(tables_, ListNumberedFiles(source_, ".sst"));
   }
   for (const std::filesystem::path& table : tables_) {
     std::error_code error;

@@ -24,6 +24,7 @@
 #include "engine/testing/copy_live_directory.h"
 #include "engine/testing/replicated_log.h"
 #include "engine/testing/temp_dir.h"
+#include "engine/testing/unlistable_directory.h"
 #include "protocol/base/testing/environment.h"
 
 namespace gneiss::engine {
@@ -421,6 +422,14 @@ TEST_F(RepairSegmentsTest, NothingIsLostWithTheManifest) {
   EXPECT_TRUE(report->lost.empty());
   ASSERT_NO_FATAL_FAILURE(CheckRepaired(killed_.path(), *report));
   ASSERT_NO_FATAL_FAILURE(ExpectProducersGoOn());
+}
+
+// Or it would report records as lost that are not.
+TEST_F(RepairSegmentsTest, ADryRunFailsIfTheSegmentsCannotBeListed) {
+  const testing::UnlistableDirectory unlistable(StorePath() / "segments");
+  const auto report = RepairStore({.store = StorePath(), .dry_run = true});
+  ASSERT_FALSE(report);
+  EXPECT_EQ(report.error().code, Errc::kStorage);
 }
 
 TEST_F(RepairSegmentsTest, ADamagedSegmentLosesTheDamagedBlock) {

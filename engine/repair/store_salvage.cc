@@ -177,11 +177,12 @@ StoreSalvage::StoreSalvage(std::filesystem::path source, std::filesystem::path t
       table_options_(rocksdb::DBOptions(), PartitionFamilyOptions(StoreBudget())) {}
 
 // Without obsolete ones, and without those that a killed process was writing.
-StoreSalvage::Tables StoreSalvage::CheckTables() {
+Result<StoreSalvage::Tables> StoreSalvage::CheckTables() {
   Tables tables;
-  const auto wals = NumberedFiles(source_, ".log");
+  GNEISS_ASSIGN_OR_RETURN(const auto wals, ListNumberedFiles(source_, ".log"));
+  GNEISS_ASSIGN_OR_RETURN(const auto files, ListNumberedFiles(source_, ".sst"));
   const auto oldest_wal = wals.empty() ? UINT64_MAX : FileNumberOf(wals.front().filename());
-  for (const std::filesystem::path& file : NumberedFiles(source_, ".sst")) {
+  for (const std::filesystem::path& file : files) {
     const auto listed = manifest_.tables.find(file.filename());
     const bool is_listed = listed != manifest_.tables.end();
     if (is_listed ? listed->second.family.empty() : is_manifest_intact_) continue;
@@ -204,7 +205,7 @@ Result<bool> StoreSalvage::Check() {
   is_manifest_intact_ = logs_.of_manifest.empty() && !manifest_.families.empty() &&
                         (logs_.has_synced_sizes ||
                          std::ranges::none_of(UnnamedTables(source_, manifest_), IsReadableTable));
-  Tables tables = CheckTables();
+  GNEISS_ASSIGN_OR_RETURN(Tables tables, CheckTables());
   TellImported(tables);
   for (auto& [file, scan] : tables) {
     if (scan.damage.empty() && scan.imported) {

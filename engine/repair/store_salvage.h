@@ -61,7 +61,7 @@ class StoreSalvage {
 
   using Tables = std::map<std::filesystem::path, TableScan, ByNumber>;
   void TellImported(Tables& tables) const;
-  Tables CheckTables();
+  Result<Tables> CheckTables();
   // Also reads the losses that earlier starts have found.
   bool Opens();
   Status FindCompacted();

@@ -19,7 +19,8 @@ std::filesystem::path PathOf(const std::filesystem::path& store, const SegmentFi
 }  // namespace
 
 Status StoreSalvage::CheckSegments() {
-  for (const SegmentFile& file : SegmentsOf(source_)) {
+  GNEISS_ASSIGN_OR_RETURN(const auto files, ListSegments(source_));
+  for (const SegmentFile& file : files) {
     segments_[file.family_id].push_back(file);
     const std::filesystem::path path = PathOf(source_, file);
     GNEISS_ASSIGN_OR_RETURN(const SegmentScan scan,

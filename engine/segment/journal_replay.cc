@@ -41,8 +41,9 @@ bool Continues(const JournalRecord& record, std::string_view file) {
 
 class JournalReplay {
  public:
-  JournalReplay(std::filesystem::path directory, rocksdb::FileSystem& files)
-      : directory_(std::move(directory)), files_(files) {}
+  JournalReplay(std::filesystem::path directory, std::vector<SegmentFile> segments,
+                rocksdb::FileSystem& files)
+      : directory_(std::move(directory)), files_(files), segments_(std::move(segments)) {}
 
   Status Apply(std::string_view text) {
     const auto record = JournalRecord::Decode(text);
@@ -138,7 +139,7 @@ class JournalReplay {
   const std::filesystem::path directory_;
   rocksdb::FileSystem& files_;
   const bool has_failed_sync_ = HasFailedSync(directory_.parent_path());
-  const std::vector<SegmentFile> segments_ = SegmentsOf(directory_.parent_path());
+  const std::vector<SegmentFile> segments_;
   std::map<SegmentFile, Target> targets_;
   std::size_t written_ = 0;
 };
@@ -158,7 +159,8 @@ Status ReplayJournal(const std::filesystem::path& store, rocksdb::FileSystem& fi
   if (error && error != std::errc::no_such_file_or_directory)
     return FromSystem(error, "list " + directory.string());
   if (journals.empty()) return {};
-  JournalReplay replay(directory, files);
+  GNEISS_ASSIGN_OR_RETURN(auto segments, ListSegments(store));
+  JournalReplay replay(directory, std::move(segments), files);
   for (const std::filesystem::path& journal : journals) {
     GNEISS_ASSIGN_OR_RETURN(const auto damage,
                             ScanWal(journal, std::bind_front(&JournalReplay::Apply, &replay)));

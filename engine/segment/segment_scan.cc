@@ -6,6 +6,7 @@
 #include <string>
 #include <system_error>
 
+#include "engine/base/rocks_status.h"
 #include "engine/files/data_blocks.h"
 #include "engine/files/sst_format.h"
 #include "engine/format/format.h"
@@ -140,17 +141,24 @@ bool HasBlock(std::string_view text, Offset next) {
   return !text.empty() && FindBlock(text, 0, next).has_value();
 }
 
-std::vector<SegmentFile> SegmentsOf(const std::filesystem::path& store) {
+Result<std::vector<SegmentFile>> ListSegments(const std::filesystem::path& store) {
+  const std::filesystem::path directory = store / format::kSegmentsDirectory;
   std::vector<SegmentFile> files;
-  std::error_code error;  // most stores have none
-  for (const auto& entry :
-       std::filesystem::directory_iterator(store / format::kSegmentsDirectory, error)) {
-    if (const auto file = SegmentFile::Parse(entry.path().filename().string())) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator it(directory, error), end; !error && it != end;
+       it.increment(error)) {
+    if (const auto file = SegmentFile::Parse(it->path().filename().string())) {
       files.push_back(*file);
     }
   }
+  if (error && error != std::errc::no_such_file_or_directory)  // most stores have none
+    return FromSystem(error, "list " + directory.string());
   std::ranges::sort(files);
   return files;
+}
+
+std::vector<SegmentFile> SegmentsOf(const std::filesystem::path& store) {
+  return ListSegments(store).value_or(std::vector<SegmentFile>());
 }
 
 }  // namespace gneiss::engine

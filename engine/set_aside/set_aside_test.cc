@@ -6,6 +6,7 @@
 #include "engine/testing/log_fixture.h"
 #include "engine/testing/replicated_log.h"
 #include "engine/testing/set_aside.h"
+#include "engine/testing/unlistable_directory.h"
 
 namespace gneiss::engine {
 namespace {
@@ -108,6 +109,19 @@ TEST_P(SetAsideTest, APartitionThatWasNotOpenedAfterACrashOutlivesItsDrop) {
   engine_->DropPartition(tp_, topic_id_);
   Reopen();
   EXPECT_EQ(Kept(), (Values{"0", "1", "2", "3", "4", "5"}));
+}
+
+TEST_P(SetAsideTest, NoEntryIsMadeWhileTheSegmentsCannotBeListed) {
+  Abandon();
+  OpenEngine();
+  std::filesystem::create_directory(dir_ / "store-00/segments");
+  {
+    const testing::UnlistableDirectory unlistable(dir_ / "store-00/segments");
+    EXPECT_FALSE(engine_->SetAside({topic_id_, tp_.partition}, SetAsideReason::kOutdated));
+    EXPECT_TRUE(Entries().empty());
+  }
+  SetAllAside();
+  EXPECT_EQ(Kept().size(), 6U);
 }
 
 TEST_P(SetAsideTest, DamageIsSkippedAndReported) {

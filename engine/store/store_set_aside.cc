@@ -67,7 +67,8 @@ Result<std::vector<SetAsideFile>> FindFilesFor(const std::filesystem::path& stor
     if (!end) entry.end = std::max(entry.end, EndOfTable(files.back().path, table.largestkey));
   }
   std::optional<SegmentFile> last;
-  for (const SegmentFile& segment : SegmentsOf(store)) {
+  GNEISS_ASSIGN_OR_RETURN(const auto segments, ListSegments(store));
+  for (const SegmentFile& segment : segments) {
     if (segment.family_id != family.id()) continue;
     files.push_back({.path = store / format::kSegmentsDirectory / segment.Name(),
                      .may_change = !segment.sealed});

@@ -43,7 +43,8 @@ Result<LogEnds> LogEndsIn(const std::filesystem::path& metadata_dir) {
 Status FlushStoppedStore(const std::filesystem::path& path, Replication replication,
                          const LogEnds& log_ends,
                          const std::shared_ptr<rocksdb::FileSystem>& files) {
-  if (SegmentsOf(path).empty() && !HasJournal(path)) return {};
+  GNEISS_ASSIGN_OR_RETURN(const auto segments, ListSegments(path));
+  if (segments.empty() && !HasJournal(path)) return {};
   if (HasCutManifest(path)) return Fail(Errc::kCorrupt, "the MANIFEST is truncated");
   StoreOptions options;
   options.path = path;
@@ -60,7 +61,8 @@ Status FlushStoppedStore(const std::filesystem::path& path, Replication replicat
   store->Stop();
   Status synced = store->Sync();
   store->Release();
-  if (SegmentsOf(path).empty()) return synced;
+  GNEISS_ASSIGN_OR_RETURN(const auto left, ListSegments(path));
+  if (left.empty()) return synced;
   GNEISS_RETURN_IF_ERROR(ingested);
   return Fail(Errc::kCorrupt, "some belong to no known partition");
 }

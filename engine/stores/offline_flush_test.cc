@@ -9,6 +9,7 @@
 #include "engine/segment/segment_scan.h"
 #include "engine/testing/comes_true.h"
 #include "engine/testing/segmented_fixture.h"
+#include "engine/testing/unlistable_directory.h"
 
 namespace gneiss::engine {
 namespace {
@@ -38,6 +39,13 @@ TEST_F(OfflineFlushTest, ADirectoryInUseOrMissingIsAnError) {
   EXPECT_EQ(FlushStopped().error().code, Errc::kAlreadyExists);
   EXPECT_EQ(FlushStoppedStores({dir_ / "none"}, dir_ / "none").error().code, Errc::kNotFound);
   EXPECT_FALSE(std::filesystem::exists(dir_ / "none"));
+}
+
+TEST_F(OfflineFlushTest, SegmentsThatCannotBeListedAreAnError) {
+  Next("a");
+  Abandon();
+  const testing::UnlistableDirectory unlistable(SegmentsDir());
+  EXPECT_FALSE(FlushStopped());
 }
 
 TEST_F(OfflineFlushTest, ADamagedSegmentIsLeftToTheBroker) {

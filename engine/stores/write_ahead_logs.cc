@@ -47,7 +47,12 @@ std::string ListWriteAheadLogs(const std::filesystem::path& data_dir) {
 
 bool AreSegmentsIntact(const std::filesystem::path& data_dir) {
   for (const std::filesystem::path& store : ListStores(data_dir)) {
-    for (const SegmentFile& file : SegmentsOf(store)) {
+    const Result<std::vector<SegmentFile>> segments = ListSegments(store);
+    if (!segments) {
+      LOG(ERROR) << "the last shutdown counts as unclean: " << segments.error().detail;
+      return false;
+    }
+    for (const SegmentFile& file : *segments) {
       const std::filesystem::path path = store / format::kSegmentsDirectory / file.Name();
       if (IsCompleteSegment(path, file)) continue;
       LOG(ERROR) << "segment is damaged, so the last shutdown counts as unclean path="
