@@ -58,7 +58,7 @@ class Results:
             if verdict in FAILURES:
                 lines.append(f"FAIL: {test} ({nodes}): {reasons[verdict][:300]}")
             elif "fail" in reasons:
-                lines.append(f"excused: {test} ({nodes}) failed in one of its attempts")
+                lines.append(f"excused: {test} ({nodes}) had failed: {reasons['fail'][:300]}")
         counts = collections.Counter(self.verdicts.values())
         return lines + [
             f"{counts[key]:5} {label}" for key, label in LABELS.items() if counts[key] and label

@@ -12,7 +12,8 @@ class ResultsTest(unittest.TestCase):
     def test_a_failure_is_repeated_and_a_later_pass_is_reported(self) -> None:
         self.assertEqual(attempts("fail").to_repeat(["a.T quorum", "a.U quorum"]), ["a.T#m quorum"])
         self.assertTrue(attempts("fail", "pass").is_success())
-        self.assertIn("excused: a.T#m[2]", attempts("fail", "pass").summary()[0])
+        excuse = attempts("fail", "pass").summary()[0]
+        self.assertEqual(excuse, "excused: a.T#m[2] (quorum) had failed: why")
 
     def test_no_later_attempt_hides_a_crash(self) -> None:
         self.assertIn("FAIL: ", attempts("crash", "pass").summary()[0])
