@@ -141,7 +141,7 @@ STEPS = [
     _soak("backup", 18),
     _soak("compression", 18),
     *_parts(6, _soak("damage", 20, "SHARD=$PART/$PARTS")),
-    Step("package", 5, f"{PODMAN}packaging/install_test.sh package", OPTIMIZED),
+    Step("package", 5, f"{PODMAN}packaging/install_test.sh package", (*OPTIMIZED, "portable")),
     Step("image", 22, f"{PODMAN}packaging/install_test.sh image", INSTALLED),
     Step("fetch-content", 15, "packaging/install_test.sh fetch-content", INSTALLED),
     Step(
