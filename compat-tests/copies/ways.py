@@ -20,6 +20,7 @@ SETTINGS = {
     "remote.log.manager.task.interval.ms": "50",
     "gneiss.remote.backup": "true",
     "gneiss.remote.upload.interval.ms": "1000",
+    "gneiss.remote.final.upload.timeout.ms": f"{SECONDS * 1000}",
     "log.retention.check.interval.ms": "100",
     "auto.create.topics.enable": "false",
     "group.share.assignment.interval.ms": "0",
@@ -148,7 +149,10 @@ def restore(scene: Scene) -> Copy:
 
 def undo_deletion(scene: Scene, size: int, names: Mapping[str, str]) -> Copy:
     brokers = scene.source(size)
-    brokers.call("DeleteTopics", 5, TopicNames=list(TOPICS), TimeoutMs=30_000)
+    # The final upload gets half of the request's time, and what it has not reached is lost.
+    brokers.call(
+        "DeleteTopics", 5, seconds=SECONDS, TopicNames=list(TOPICS), TimeoutMs=SECONDS * 1000
+    )
     written = scene.model.writer.stop()
     for topic, name in names.items():
         output = backup.run(brokers.bootstrap, "undo", topic, f"--as={name}")

@@ -121,13 +121,20 @@ class Deployment:
         return subprocess.run(command, capture_output=True, text=True, check=False, timeout=SECONDS)
 
     def ask(
-        self, node: Node, api: str, version: int, allowed: Collection[int] = (), **fields: Any
+        self,
+        node: Node,
+        api: str,
+        version: int,
+        allowed: Collection[int] = (),
+        seconds: float = 10,
+        **fields: Any,
     ) -> Any:
         """Raises UnavailableError after an error code that is not `allowed`."""
         assert node.running, f"node {node.id} has ended with {node.process.returncode}"
         try:
             if node not in self._clients:
-                self._clients[node] = WireClient(node.place.address, "test", 10)
+                self._clients[node] = WireClient(node.place.address, "test", seconds)
+            self._clients[node].socket.settimeout(seconds)
             response = self._clients[node].call(api, version, **fields)
         except (OSError, EOFError) as error:
             self._disconnect(node)
