@@ -415,8 +415,7 @@ class IdleFetchTest : public DataTest, public ::testing::WithParamInterface<std:
   static constexpr int kPartitions = 40;
 
   IdleFetchTest() {
-    // The records are old, and a slow run lasts until the first retention check.
-    CreateTopic("wide", kPartitions, {{"retention.ms", "-1"}});
+    CreateTopic("wide", kPartitions);
     request_.isolation_level = GetParam();
     request_.min_bytes = 1;
     request_.session_epoch = 0;

@@ -56,11 +56,19 @@ std::string WithField(std::string batch, std::size_t position, Int value) {
   return batch;
 }
 
+// The default timestamp of a batch is old, and a slow run lasts until the first retention check.
+// The setting of lowest priority, so that any other wins.
+inline InProcessOptions WithoutRetention(InProcessOptions options) {
+  options.properties.try_emplace("log.retention.hours", "-1");
+  return options;
+}
+
 // DataTest is the fixture of the handlers that touch records: a broker, a connection, and the words
 // for topics, batches, producing and fetching.
 class DataTest : public ::testing::Test {
  protected:
-  explicit DataTest(InProcessOptions options = {}) : broker_(std::move(options)) {}
+  explicit DataTest(InProcessOptions options = {})
+      : broker_(WithoutRetention(std::move(options))) {}
 
   using Answer = protocol::ProduceResponse::PartitionProduceResponse;
   using Fetched = protocol::FetchResponse::PartitionData;
