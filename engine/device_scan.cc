@@ -30,7 +30,11 @@ void ReplaceIfDamaged(const std::vector<std::filesystem::path>& files, const Sca
 
 void ScanDatabase(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family, const ScanPace& pace,
                   const std::function<rocksdb::Status()>& flush_all) {
-  ReplaceIfDamaged(NumberedFiles(db.GetName(), ".log"), pace, flush_all);
+  if (const auto wals = ListNumberedFiles(db.GetName(), ".log")) {
+    ReplaceIfDamaged(*wals, pace, flush_all);
+  } else {
+    LOG(WARNING) << "the WAL is left to the next scan error=\"" << wals.error().detail << '"';
+  }
   rocksdb::ColumnFamilyMetaData listing;
   db.GetColumnFamilyMetaData(family, &listing);
   std::vector<std::filesystem::path> tables;

@@ -61,11 +61,14 @@ Result<SyncedSizes::Entry> CheckLogFile(const fs::path& file, SyncedSizes::Entry
 // Clears `synced` if it is from before the current MANIFEST.
 Status CheckManifestFile(const fs::path& database, SyncedSizes::Sizes& synced, LogCheck& check) {
   const auto listed = synced.lower_bound("MANIFEST-");  // WAL files sort before it
-  const std::vector<fs::path> all = ManifestsOf(database);
+  GNEISS_ASSIGN_OR_RETURN(const auto all, ManifestsOf(database));
   std::optional<std::string> name = CurrentManifest(database);
-  if (!name && !HasTablesOrWals(database)) {  // it is new, or its creation was interrupted
-    synced.clear();
-    return {};
+  if (!name) {
+    GNEISS_ASSIGN_OR_RETURN(const bool has_data, HasTablesOrWals(database));
+    if (!has_data) {  // it is new, or its creation was interrupted
+      synced.clear();
+      return {};
+    }
   }
   if (!name && all.size() == 1) name = all.front().filename();
   if (name && listed != synced.end() && !synced.contains(*name) && ByNumber()(*name, listed->first))
@@ -116,16 +119,17 @@ Result<LogCheck> CheckLogFiles(const fs::path& database) {
       check.of_wal.push_back({name, "the file is missing"});
   }
   if (!check.of_wal.empty()) {
-    const std::uint64_t oldest = ScanManifests(database).oldest_wal;
-    std::erase_if(check.of_wal, [oldest](const LogCheck::Damage& damage) {
+    GNEISS_ASSIGN_OR_RETURN(const ManifestScan manifest, ScanManifests(database));
+    std::erase_if(check.of_wal, [oldest = manifest.oldest_wal](const LogCheck::Damage& damage) {
       return FileNumberOf(damage.file) < oldest;
     });
   }
   // 0.4.0 leaves DAMAGED_LOG if its start is interrupted after it has rewritten a damaged WAL file.
   std::error_code ignored;
-  if (check.of_wal.empty() && (wals.empty() || fs::exists(database / "DAMAGED_LOG", ignored)) &&
-      !SegmentsOf(database).empty()) {
-    check.of_wal.push_back({"*.log", "the write-ahead log is missing or incomplete"});
+  if (check.of_wal.empty() && (wals.empty() || fs::exists(database / "DAMAGED_LOG", ignored))) {
+    GNEISS_ASSIGN_OR_RETURN(const auto segments, ListSegments(database));
+    if (!segments.empty())
+      check.of_wal.push_back({"*.log", "the write-ahead log is missing or incomplete"});
   }
   return check;
 }

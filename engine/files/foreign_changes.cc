@@ -18,6 +18,7 @@
 #include "engine/base/rocks_status.h"
 #include "engine/base/sync_directory.h"
 #include "engine/files/current_file.h"
+#include "engine/files/list_directory.h"
 #include "engine/files/manifest_scan.h"
 #include "engine/files/numbered_files.h"
 #include "engine/files/synced_sizes.h"
@@ -36,17 +37,18 @@ struct ArchivedLogs {
 
 // None after any open for writing, since that leaves a WAL file which is not in lost/. What an
 // earlier repair has left there is older than the files in SYNCED.
-ArchivedLogs ArchivedByRepairDb(const fs::path& database) {
+Result<ArchivedLogs> ArchivedByRepairDb(const fs::path& database) {
   const fs::path lost = database / "lost";
-  ArchivedLogs logs{.wals = NumberedFiles(lost, ".log"), .manifests = ManifestsOf(lost)};
-  if (logs.wals.empty()) return {};
-  std::error_code error;
-  const std::vector<fs::path> present = NumberedFiles(database, ".log", error);
   const auto is_archived = [&](const fs::path& wal) {
     std::error_code missing;
     return fs::equivalent(wal, lost / wal.filename(), missing);
   };
-  if (error || !std::ranges::all_of(present, is_archived)) return {};
+  GNEISS_ASSIGN_OR_RETURN(const auto present, EmptyIfMissing(ListNumberedFiles(database, ".log")));
+  ArchivedLogs logs;
+  if (!std::ranges::all_of(present, is_archived)) return logs;
+  GNEISS_ASSIGN_OR_RETURN(logs.wals, EmptyIfMissing(ListNumberedFiles(lost, ".log")));
+  if (logs.wals.empty()) return logs;
+  GNEISS_ASSIGN_OR_RETURN(logs.manifests, ManifestsOf(lost));
   std::uint64_t oldest_wal = UINT64_MAX, manifest = 0;
   for (const auto& [name, entry] : SyncedSizes::Read(database)) {
     if (name.ends_with(".log")) oldest_wal = std::min(oldest_wal, FileNumberOf(name));
@@ -109,8 +111,9 @@ Status LinkInto(const fs::path& directory, const std::vector<fs::path>& files) {
   return {};
 }
 
-Status RestoreArchived(const fs::path& database, const ArchivedLogs& logs) {
+Status RestoreArchived(const fs::path& database) {
   const fs::path lost = database / "lost";
+  GNEISS_ASSIGN_OR_RETURN(const ArchivedLogs logs, ArchivedByRepairDb(database));
   if (logs.wals.empty()) return {};
   if (logs.may_be_older) {
     return Fail(Errc::kStorage,
@@ -122,7 +125,8 @@ Status RestoreArchived(const fs::path& database, const ArchivedLogs& logs) {
                << database.string();
   // The WAL first, so that the directory never looks empty.
   GNEISS_RETURN_IF_ERROR(LinkInto(database, logs.wals));
-  GNEISS_RETURN_IF_ERROR(RemoveAll(ManifestsOf(database)));
+  GNEISS_ASSIGN_OR_RETURN(const auto manifests, ManifestsOf(database));
+  GNEISS_RETURN_IF_ERROR(RemoveAll(manifests));
   GNEISS_RETURN_IF_ERROR(RemoveAll({database / "CURRENT"}));
   if (logs.manifests.size() == 1) GNEISS_RETURN_IF_ERROR(LinkInto(database, logs.manifests));
   GNEISS_ASSIGN_OR_RETURN(const auto archived_tables, ListNumberedFiles(lost, ".sst"));
@@ -163,19 +167,21 @@ Status CheckTableFormats(const fs::path& database) {
 }
 
 Status CheckNoRepairDbToUndo(const fs::path& database) {
-  if (ArchivedByRepairDb(database).wals.empty()) return {};
+  GNEISS_ASSIGN_OR_RETURN(const ArchivedLogs logs, ArchivedByRepairDb(database));
+  if (logs.wals.empty()) return {};
   return Fail(Errc::kStorage, "RocksDB's repair has moved records of " + database.string() +
                                   " to lost/: start the broker once, which undoes that");
 }
 
 // Without exactly one old MANIFEST the database is left with none, and so is salvaged.
 Status UndoRepairDb(const fs::path& database) {
-  if (ArchivedByRepairDb(database).wals.empty()) return {};
+  GNEISS_ASSIGN_OR_RETURN(const ArchivedLogs logs, ArchivedByRepairDb(database));
+  if (logs.wals.empty()) return {};
   rocksdb::Env& env = *rocksdb::Env::Default();
   rocksdb::FileLock* lock = nullptr;  // the repair may still be running
   GNEISS_RETURN_IF_ERROR(
       FromRocks(env.LockFile(database / "LOCK", &lock), "lock " + database.string()));
-  Status undone = RestoreArchived(database, ArchivedByRepairDb(database));
+  Status undone = RestoreArchived(database);
   env.UnlockFile(lock).PermitUncheckedError();
   return undone;
 }

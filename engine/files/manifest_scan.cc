@@ -12,6 +12,7 @@
 #include <system_error>
 #include <vector>
 
+#include "engine/files/list_directory.h"
 #include "engine/files/numbered_files.h"
 #include "engine/files/wal_scan.h"
 
@@ -204,37 +205,32 @@ std::uint64_t NextFileNumberIn(std::string_view record) {
   return ReadEdit(record).value_or(Edit()).next_file;
 }
 
-std::vector<std::filesystem::path> ManifestsOf(const std::filesystem::path& store) {
-  std::vector<std::filesystem::path> manifests;
-  std::error_code error;
-  for (std::filesystem::directory_iterator it(store, error), end; !error && it != end;
-       it.increment(error)) {
-    if (it->path().filename().string().starts_with("MANIFEST-")) manifests.push_back(it->path());
-  }
+Result<std::vector<std::filesystem::path>> ManifestsOf(const std::filesystem::path& store) {
+  GNEISS_ASSIGN_OR_RETURN(auto manifests, EmptyIfMissing(ListDirectory(store)));
+  std::erase_if(manifests, [](const std::filesystem::path& file) {
+    return !file.filename().string().starts_with("MANIFEST-");
+  });
   std::ranges::sort(manifests, ByNumber());
   return manifests;
 }
 
-std::vector<std::filesystem::path> UnnamedTables(const std::filesystem::path& store,
-                                                 const ManifestScan& manifest) {
-  std::vector<std::filesystem::path> unnamed;
-  std::error_code error;
-  for (std::filesystem::directory_iterator it(store, error), end; !error && it != end;
-       it.increment(error)) {
-    const std::filesystem::path& file = it->path();
-    const bool is_table = file.extension() == ".sst";
-    if (is_table && !manifest.tables.contains(file.filename())) unnamed.push_back(file);
-  }
-  return unnamed;
+Result<std::vector<std::filesystem::path>> UnnamedTables(const std::filesystem::path& store,
+                                                         const ManifestScan& manifest) {
+  GNEISS_ASSIGN_OR_RETURN(auto tables, ListNumberedFiles(store, ".sst"));
+  std::erase_if(tables,
+                [&](const auto& file) { return manifest.tables.contains(file.filename()); });
+  return tables;
 }
 
-ManifestScan ScanManifests(const std::filesystem::path& store) {
+Result<ManifestScan> ScanManifests(const std::filesystem::path& store) {
   while (true) {
-    const std::vector<std::filesystem::path> manifests = ManifestsOf(store);
+    GNEISS_ASSIGN_OR_RETURN(const auto manifests, ManifestsOf(store));
     bool is_whole = true;
     ManifestScan scan = ScanInOrder(manifests, is_whole);
+    if (is_whole) return scan;
     // A running broker may just have rolled one.
-    if (is_whole || ManifestsOf(store) == manifests) return scan;
+    GNEISS_ASSIGN_OR_RETURN(const auto afterwards, ManifestsOf(store));
+    if (afterwards == manifests) return scan;
   }
 }
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/base/rocks_status.h"
+#include "engine/files/list_directory.h"
 #include "protocol/base/result.h"
 
 namespace gneiss::engine {
@@ -34,37 +34,21 @@ inline std::string TablePath(const std::string& directory, std::uint64_t number)
   return directory + "/" + zeros + digits + ".sst";
 }
 
-// Oldest first.
-inline std::vector<std::filesystem::path> NumberedFiles(const std::filesystem::path& database,
-                                                        const char* extension,
-                                                        std::error_code& error) {
-  std::vector<std::filesystem::path> files;
-  for (std::filesystem::directory_iterator it(database, error), end; !error && it != end;
-       it.increment(error)) {
-    if (it->path().extension() == extension) files.push_back(it->path());
-  }
+// Oldest first. Errors: those of ListDirectory.
+inline Result<std::vector<std::filesystem::path>> ListNumberedFiles(
+    const std::filesystem::path& database, const char* extension) {
+  GNEISS_ASSIGN_OR_RETURN(auto files, ListDirectory(database));
+  std::erase_if(files, [&](const auto& file) { return file.extension() != extension; });
   std::ranges::sort(files, ByNumber());
   return files;
 }
 
-// For a caller that decides which records are kept. Errors: kStorage.
-inline Result<std::vector<std::filesystem::path>> ListNumberedFiles(
-    const std::filesystem::path& database, const char* extension) {
-  std::error_code error;
-  std::vector<std::filesystem::path> files = NumberedFiles(database, extension, error);
-  if (error) return FromSystem(error, "list " + database.string());
-  return files;
-}
-
-// What cannot be listed is left out.
-inline std::vector<std::filesystem::path> NumberedFiles(const std::filesystem::path& database,
-                                                        const char* extension) {
-  std::error_code ignored;
-  return NumberedFiles(database, extension, ignored);
-}
-
-inline bool HasTablesOrWals(const std::filesystem::path& database) {
-  return !NumberedFiles(database, ".log").empty() || !NumberedFiles(database, ".sst").empty();
+// False if the directory is missing. Errors: kStorage.
+inline Result<bool> HasTablesOrWals(const std::filesystem::path& database) {
+  GNEISS_ASSIGN_OR_RETURN(const auto files, EmptyIfMissing(ListDirectory(database)));
+  return std::ranges::any_of(files, [](const std::filesystem::path& file) {
+    return file.extension() == ".log" || file.extension() == ".sst";
+  });
 }
 
 }  // namespace gneiss::engine

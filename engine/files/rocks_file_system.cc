@@ -207,16 +207,17 @@ bool RocksFileSystem::ReplaceUnreadableTables(const rocksdb::Status& failure) {
   };
   if (tables.empty() || std::ranges::any_of(tables, is_too_new)) return false;
   const std::filesystem::path store = std::filesystem::path(*tables.begin()).parent_path();
-  ManifestScan manifest = ScanManifests(store);
+  Result<ManifestScan> manifest = ScanManifests(store);
+  if (!manifest) return false;
   // RocksDB deletes files that the MANIFEST does not name. If that is older than they are, they are
   // all that there is. What a killed process was writing has no end yet, and nothing of its own.
-  if (!std::ranges::all_of(tables, Exists) &&
-      std::ranges::any_of(UnnamedTables(store, manifest), IsReadableTable)) {
-    return false;
+  if (!std::ranges::all_of(tables, Exists)) {
+    const auto unnamed = UnnamedTables(store, *manifest);
+    if (!unnamed || std::ranges::any_of(*unnamed, IsReadableTable)) return false;
   }
   bool is_any_new = false;
   for (const std::string& table : tables) {
-    const std::uint64_t bytes = manifest.tables[std::filesystem::path(table).filename()].bytes;
+    const std::uint64_t bytes = manifest->tables[std::filesystem::path(table).filename()].bytes;
     if (!unreadable_tables_.emplace(table, bytes).second) continue;
     LOG(ERROR) << (Exists(table) ? "an SST is damaged at its end" : "an SST is missing")
                << ", reads of it will fail path=" << table;
@@ -360,10 +361,10 @@ rocksdb::IOStatus RocksFileSystem::GetFileSize(const std::string& name,
 rocksdb::Status CheckTablesExist(const std::filesystem::path& database) {
   const std::optional<std::string> manifest = CurrentManifest(database);
   if (!manifest) return rocksdb::Status::OK();
+  const auto tables = ListNumberedFiles(database, ".sst");
+  if (!tables) return ToRocks(tables.error());
   std::set<std::string> present;
-  for (const std::filesystem::path& file : NumberedFiles(database, ".sst")) {
-    present.insert(file.filename());
-  }
+  for (const std::filesystem::path& file : *tables) present.insert(file.filename());
   std::string lines;
   for (const auto& [name, table] : ScanManifest(database / *manifest).tables) {
     if (table.family.empty() || present.contains(name) || Exists(database / name)) continue;

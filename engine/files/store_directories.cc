@@ -1,28 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/files/store_directories.h"
 
-#include <algorithm>
+#include <system_error>
 
+#include "engine/files/list_directory.h"
 #include "engine/format/format.h"
 
 namespace gneiss::engine {
 
-std::vector<std::filesystem::path> ListStores(const std::filesystem::path& data_dir,
-                                              std::error_code& error) {
-  std::vector<std::filesystem::path> stores;
-  for (std::filesystem::directory_iterator it(data_dir, error), end; !error && it != end;
-       it.increment(error)) {
-    if (!format::ParseStoreDirectory(it->path().filename().string())) continue;
-    std::error_code unreadable;  // it is listed, so that a copy or a repair reports it
-    if (it->is_directory(unreadable) || unreadable) stores.push_back(it->path());
-  }
-  std::ranges::sort(stores);
+Result<std::vector<std::filesystem::path>> ListStores(const std::filesystem::path& data_dir) {
+  GNEISS_ASSIGN_OR_RETURN(auto stores, ListDirectory(data_dir));
+  std::erase_if(stores, [](const std::filesystem::path& entry) {
+    if (!format::ParseStoreDirectory(entry.filename().string())) return true;
+    // One of unknown type is listed, so that a copy or a repair reports it.
+    std::error_code unreadable;
+    return !std::filesystem::is_directory(entry, unreadable) && !unreadable;
+  });
   return stores;
-}
-
-std::vector<std::filesystem::path> ListStores(const std::filesystem::path& data_dir) {
-  std::error_code ignored;
-  return ListStores(data_dir, ignored);
 }
 
 }  // namespace gneiss::engine

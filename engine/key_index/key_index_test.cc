@@ -134,7 +134,7 @@ TEST_F(KeyIndexTest, IsRebuiltWhenItIsDamaged) {
   Put({{"a", "1"}, {"b", "2"}});
   Index();
   RestartIndex();
-  std::ofstream(ManifestsOf(path_).back()) << "damaged";
+  std::ofstream(ManifestsOf(path_).value().back()) << "damaged";
   EXPECT_FALSE(index_->Retain({&log_, 1}));
   ExpectRebuilt();
 }

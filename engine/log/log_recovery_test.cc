@@ -57,7 +57,7 @@ class LogRecoveryTest : public testing::FaultyDiskFixture {
   void LoseState() {
     Flush();
     Close();
-    for (const auto& [name, table] : ScanManifests(StorePath()).tables) {
+    for (const auto& [name, table] : ScanManifests(StorePath()).value().tables) {
       if (table.family == format::kStateFamily) fs::remove(StorePath() / name);
     }
   }
@@ -114,7 +114,7 @@ TEST_F(LogRecoveryTest, AProducerWhoseBatchesHaveExpiredSurvivesARebuild) {
   Append({"once"}, {.producer_id = 7});
   ASSERT_TRUE(AdvanceLogStart(Offset(1)));
   Close();
-  fs::remove(ManifestsOf(StorePath()).back());
+  fs::remove(ManifestsOf(StorePath()).value().back());
   Open();
   EXPECT_EQ(Append({"once"}, {.producer_id = 7}), Offset(0));
 }
@@ -169,7 +169,7 @@ TEST_F(LogRecoveryTest, NorDoesOneAtTheEndOfItsLog) {
 TEST_F(LogRecoveryTest, AnUnfinishedSstBesideALostManifestIsNoLoss) {
   Append({"first"});
   Close();
-  fs::remove(ManifestsOf(StorePath()).back());
+  fs::remove(ManifestsOf(StorePath()).value().back());
   std::ofstream(StorePath() / "000099.sst") << std::string(5000, 'x');
   const RepairReport report = RepairStore({.store = StorePath(), .dry_run = true}).value();
   EXPECT_EQ(std::ranges::count(report.files, "000099.sst", &DamagedFile::name), 0);
@@ -179,7 +179,7 @@ TEST_F(LogRecoveryTest, AMissingSstBesideTheOutputOfAnInterruptedCompactionIsSal
   Append({"first"});
   Flush();
   Close();
-  for (const auto& [name, table] : ScanManifests(StorePath()).tables) {
+  for (const auto& [name, table] : ScanManifests(StorePath()).value().tables) {
     if (table.family != "orders-0") continue;
     fs::rename(StorePath() / name, StorePath() / "000099.sst");
   }
@@ -219,13 +219,13 @@ TEST_F(LogRecoveryTest, AnEarlierAndLongerManifestLosesNothing) {
     ASSERT_TRUE(store().db().DropColumnFamily(passing).ok());
     ASSERT_TRUE(store().db().DestroyColumnFamilyHandle(passing).ok());
   }
-  const std::string older = testing::ContentsOfFile(ManifestsOf(StorePath()).back());
+  const std::string older = testing::ContentsOfFile(ManifestsOf(StorePath()).value().back());
   Reopen();
   Append({"second"});
   Flush();
   Close();
-  ASSERT_GT(older.size(), fs::file_size(ManifestsOf(StorePath()).back()));
-  std::ofstream(ManifestsOf(StorePath()).back()) << older;
+  ASSERT_GT(older.size(), fs::file_size(ManifestsOf(StorePath()).value().back()));
+  std::ofstream(ManifestsOf(StorePath()).value().back()) << older;
   Open();
   EXPECT_EQ(ReadAll(), (Values{"first", "second"}));
 }
@@ -306,7 +306,7 @@ TEST_F(SalvagedCompactionTest, TheWalDoesNotBringBackWhatWasRemoved) {
   const auto compacted = Contents();
   pool_.reset();
   Abandon();
-  testing::FlipByteAt(ManifestsOf(dir_ / "store-00").back(), 100);
+  testing::FlipByteAt(ManifestsOf(dir_ / "store-00").value().back(), 100);
   Open();
   EXPECT_EQ(Contents(), compacted);
 }

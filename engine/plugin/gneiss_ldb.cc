@@ -65,15 +65,17 @@ Result<std::vector<VirtualWrite>> WritesInSegments(const ToolCall& call,
 
 // For commands about the files of a whole store, of which RocksDB knows only its own.
 int AddSegmentFiles(std::string_view command, const std::filesystem::path& database) {
-  const std::vector<SegmentFile> files = SegmentsOf(database);
-  if (!files.empty() && (command == "checkpoint" || command == "backup")) {
+  const bool is_copy = command == "checkpoint" || command == "backup";
+  if (!is_copy && command != "dump_live_files") return 0;
+  const Result<std::vector<SegmentFile>> files = ListSegments(database);
+  if (!files) return Fail(files.error().detail);
+  if (is_copy && !files->empty()) {
     std::fprintf(stderr, "%s: the copy lacks the records in segments/; gneiss snapshot has all\n",
                  kProgram);
     return 1;
   }
-  if (command != "dump_live_files") return 0;
   int code = 0;
-  for (const SegmentFile& file : files) {
+  for (const SegmentFile& file : *files) {
     const std::string path = database / format::kSegmentsDirectory / file.Name();
     std::printf("\nSegment %s\n------------------------------\n", path.c_str());
     code |= DumpOpenSegment({"--command=scan", "--file=" + path});
@@ -156,7 +158,8 @@ int Main(std::vector<std::string> arguments) {
                             ? std::vector<std::filesystem::path>()
                             : SegmentsOfFamily(database, family);
   const int code = RunCommand(LdbCall(std::move(arguments)), database);
-  std::fputs(SegmentsNote(segments, family).c_str(), stderr);
+  if (!segments) return Fail(segments.error().detail);
+  std::fputs(SegmentsNote(*segments, family).c_str(), stderr);
   return code;
 }
 

@@ -12,6 +12,7 @@
 
 #include "engine/segment/segment_scan.h"
 #include "engine/testing/log_fixture.h"
+#include "engine/testing/unlistable_directory.h"
 
 namespace gneiss::engine {
 namespace {
@@ -30,7 +31,7 @@ class GneissLdbTest : public testing::LogFixture {
     Flush();
     Append({"second", std::string(100'000, 'x')});
     Append({"newest"}, {.producer_id = 4711});
-    EXPECT_FALSE(SegmentsOf(path_).empty());
+    EXPECT_FALSE(ListSegments(path_).value().empty());
   }
 
   std::string Ldb(const std::string& arguments) const {
@@ -88,8 +89,15 @@ TEST_F(GneissLdbTest, ShowsEveryRecordAfterAKillAndChangesNothing) {
 
 TEST_F(GneissLdbTest, AfterAFlushRocksDbHasEveryRecord) {
   ASSERT_TRUE(engine_->FlushSegments());
-  EXPECT_TRUE(SegmentsOf(path_).empty());
+  EXPECT_TRUE(ListSegments(path_).value().empty());
   EXPECT_THAT(Ldb("--column_family=orders-0 dump --count_only"), HasSubstr("Keys in range: 3"));
+}
+
+TEST_F(GneissLdbTest, FailsIfTheSegmentsCannotBeListed) {
+  Abandon();
+  const testing::UnlistableDirectory unlistable(path_ / format::kSegmentsDirectory);
+  for (const std::string command : {"dump_live_files", "list_column_families"})
+    EXPECT_THAT(Ldb(command + " 2>&1; test $? = 1"), HasSubstr("segments: Too many levels"));
 }
 
 TEST_F(GneissLdbTest, WarnsOfAJournalThatNoBrokerHasReplayed) {

@@ -140,9 +140,9 @@ TEST_F(PluginTest, BatchesThatRocksDbDoesNotHaveYetAreNamedAndShown) {
   Reopen();
   Append({"a", "b"});
   Append({"c"});
-  const auto segments = SegmentsOfFamily(StorePath(), "orders-0");
+  const auto segments = SegmentsOfFamily(StorePath(), "orders-0").value();
   ASSERT_EQ(segments.size(), 1u);
-  EXPECT_TRUE(SegmentsOfFamily(StorePath(), "orders-1").empty());
+  EXPECT_TRUE(SegmentsOfFamily(StorePath(), "orders-1").value().empty());
   const std::string file = "--file=" + segments.front().string();
   const std::string note = SegmentsNote(segments, "orders-0");
   EXPECT_NE(note.find("from offset 0 on"), std::string::npos) << note;
@@ -159,7 +159,7 @@ TEST_F(PluginTest, BatchesThatRocksDbDoesNotHaveYetAreNamedAndShown) {
   EXPECT_EQ(words.find("value=\"b\""), std::string::npos) << words;
 
   Close();
-  EXPECT_TRUE(SegmentsOfFamily(StorePath(), "orders-0").empty());
+  EXPECT_TRUE(SegmentsOfFamily(StorePath(), "orders-0").value().empty());
   EXPECT_EQ(SegmentsNote({}, "orders-0"), "");
 }
 

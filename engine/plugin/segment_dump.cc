@@ -23,11 +23,11 @@ std::string InHex(std::string_view bytes) {
 
 }  // namespace
 
-std::vector<fs::path> SegmentsOfFamily(const fs::path& store, std::string_view family) {
+Result<std::vector<fs::path>> SegmentsOfFamily(const fs::path& store, std::string_view family) {
   std::vector<fs::path> paths;
-  const std::vector<SegmentFile> files = SegmentsOf(store);
+  GNEISS_ASSIGN_OR_RETURN(const auto files, ListSegments(store));
   if (files.empty()) return paths;
-  const ManifestScan manifest = ScanManifests(store);
+  GNEISS_ASSIGN_OR_RETURN(const ManifestScan manifest, ScanManifests(store));
   for (const SegmentFile& file : files) {
     const auto owner = manifest.families.find(file.family_id);
     if (owner == manifest.families.end() || owner->second != family) continue;

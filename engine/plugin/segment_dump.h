@@ -6,13 +6,15 @@
 #include <string_view>
 #include <vector>
 
+#include "protocol/base/result.h"
+
 // What a broker has not handed over to RocksDB yet (engine/segment), for people who look into a
 // store with tools.
 namespace gneiss::engine {
 
-// The segments of a partition's family, oldest first.
-std::vector<std::filesystem::path> SegmentsOfFamily(const std::filesystem::path& store,
-                                                    std::string_view family);
+// The segments of a partition's family, oldest first. Errors: kStorage.
+Result<std::vector<std::filesystem::path>> SegmentsOfFamily(const std::filesystem::path& store,
+                                                            std::string_view family);
 
 // Where the newest batches of `family` are and how to see them; "" when RocksDB has all of them.
 std::string SegmentsNote(const std::vector<std::filesystem::path>& segments,

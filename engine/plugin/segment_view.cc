@@ -34,7 +34,7 @@ Result<MappedSegments> MapSegments(const std::filesystem::path& store, std::stri
   }
   MappedSegments mapped;
   if (files.empty()) return mapped;
-  const ManifestScan manifest = ScanManifests(store);
+  GNEISS_ASSIGN_OR_RETURN(const ManifestScan manifest, ScanManifests(store));
   for (SegmentFile file : files) {
     const auto owner = manifest.families.find(file.family_id);
     if (owner == manifest.families.end() || (!family.empty() && owner->second != family)) continue;

@@ -131,7 +131,7 @@ Status CheckCommand(const fs::path& database, std::string_view command) {
 }
 
 bool AwaitsJournalReplay(const fs::path& store) {
-  if (!HasJournal(store)) return false;
+  if (!HasJournal(store).value_or(false)) return false;  // listing the segments reports a failure
   const Descriptor file(store / "LOCK", O_RDONLY);
   struct flock lock{};
   lock.l_type = F_WRLCK;

@@ -88,8 +88,8 @@ class NewestLogged : public rocksdb::WriteBatch::Handler {
 };
 
 // Ids go up, and nothing is written for a family before the MANIFEST that names it is on disk.
-bool HasUnnamedFamily(const fs::path& store, std::uint32_t newest,
-                      const std::vector<fs::path>& logs) {
+Result<bool> HasUnnamedFamily(const fs::path& store, std::uint32_t newest,
+                              const std::vector<fs::path>& logs) {
   NewestLogged logged;
   for (const fs::path& log : logs) {
     std::ignore = ScanWal(log, [&](std::string_view record) {
@@ -97,23 +97,25 @@ bool HasUnnamedFamily(const fs::path& store, std::uint32_t newest,
       return FromRocks(batch.Iterate(&logged), "read the WAL");
     });
   }
+  GNEISS_ASSIGN_OR_RETURN(const auto segments, ListSegments(store));
   return logged.id() > newest ||
-         std::ranges::any_of(SegmentsOf(store), [newest](const SegmentFile& segment) {
-           return segment.family_id > newest;
-         });
+         std::ranges::any_of(
+             segments, [newest](const SegmentFile& segment) { return segment.family_id > newest; });
 }
 
 }  // namespace
 
-bool HasCutManifest(const fs::path& store) {
-  const auto current = CurrentManifest(store);  // an interrupted roll leaves a torn one beside it
-  const auto manifests = current ? std::vector{store / *current} : ManifestsOf(store);
+Result<bool> HasCutManifest(const fs::path& store) {
+  GNEISS_ASSIGN_OR_RETURN(auto manifests, ManifestsOf(store));
+  // An interrupted roll leaves a torn one beside the current one.
+  if (const auto current = CurrentManifest(store)) manifests = {store / *current};
   if (std::ranges::none_of(manifests, EndsWithinRecord)) return false;
-  const ManifestScan manifest = ScanManifests(store);
-  const std::vector<fs::path> logs = NumberedFiles(store, ".log");
+  GNEISS_ASSIGN_OR_RETURN(const ManifestScan manifest, ScanManifests(store));
+  GNEISS_ASSIGN_OR_RETURN(const auto logs, ListNumberedFiles(store, ".log"));
+  GNEISS_ASSIGN_OR_RETURN(const auto unnamed, UnnamedTables(store, manifest));
   const auto was_named = [&](const fs::path& file) { return WasNamed(file, manifest, logs); };
-  return std::ranges::any_of(UnnamedTables(store, manifest), was_named) ||
-         HasUnnamedFamily(store, manifest.newest_family, logs);
+  if (std::ranges::any_of(unnamed, was_named)) return true;
+  return HasUnnamedFamily(store, manifest.newest_family, logs);
 }
 
 }  // namespace gneiss::engine

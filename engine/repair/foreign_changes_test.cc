@@ -117,7 +117,7 @@ TEST_F(ForeignChangesTest, TwoRepairsLoseNothing) {
 TEST_F(ForeignChangesTest, ARepairOfAStoreWithoutItsManifestLosesNothing) {
   AppendOld();
   Close();
-  remove(ManifestsOf(Path()).back());
+  remove(ManifestsOf(Path()).value().back());
   RepairElsewhere();
   Open();
   EXPECT_EQ(ReadAll().size(), 1u);
@@ -128,12 +128,12 @@ TEST_F(ForeignChangesTest, TheUndoRemovesTheSstsOfTheRepairAndNoOthers) {
   Flush();
   AppendOld();
   Close();
-  const std::vector<std::filesystem::path> before = NumberedFiles(Path(), ".sst");
-  remove(ManifestsOf(Path()).back());
+  const std::vector<std::filesystem::path> before = ListNumberedFiles(Path(), ".sst").value();
+  remove(ManifestsOf(Path()).value().back());
   RepairElsewhere();
-  ASSERT_NE(NumberedFiles(Path(), ".sst"), before);
+  ASSERT_NE(ListNumberedFiles(Path(), ".sst").value(), before);
   ASSERT_TRUE(UndoRepairDb(Path()));
-  EXPECT_EQ(NumberedFiles(Path(), ".sst"), before);
+  EXPECT_EQ(ListNumberedFiles(Path(), ".sst").value(), before);
   Open();
   EXPECT_EQ(ReadAll().size(), 2u);
 }
@@ -141,9 +141,9 @@ TEST_F(ForeignChangesTest, TheUndoRemovesTheSstsOfTheRepairAndNoOthers) {
 TEST_F(ForeignChangesTest, TheUndoFailsUntilItCanReadTheSstsOfTheRepair) {
   AppendOld();
   Close();
-  const std::vector<std::filesystem::path> before = NumberedFiles(Path(), ".sst");
+  const std::vector<std::filesystem::path> before = ListNumberedFiles(Path(), ".sst").value();
   RepairElsewhere();
-  const std::filesystem::path converted = NumberedFiles(Path(), ".sst").back();
+  const std::filesystem::path converted = ListNumberedFiles(Path(), ".sst").value().back();
   rename(converted, dir_ / "away");
   create_symlink(dir_ / "missing", converted);
   const Status undone = UndoRepairDb(Path());
@@ -151,7 +151,7 @@ TEST_F(ForeignChangesTest, TheUndoFailsUntilItCanReadTheSstsOfTheRepair) {
   EXPECT_THAT(undone.error().detail, ::testing::HasSubstr("cannot read " + converted.string()));
   rename(dir_ / "away", converted);
   ASSERT_TRUE(UndoRepairDb(Path()));
-  EXPECT_EQ(NumberedFiles(Path(), ".sst"), before);
+  EXPECT_EQ(ListNumberedFiles(Path(), ".sst").value(), before);
   Open();
   EXPECT_EQ(ReadAll().size(), 1u);
 }
@@ -161,6 +161,26 @@ TEST_F(ForeignChangesTest, AStoreThatCannotBeListedPassesNoCheck) {
   const testing::UnlistableDirectory unlistable(Path());
   EXPECT_FALSE(CheckTableFormats(Path()));
   EXPECT_FALSE(CheckLogFiles(Path()));
+}
+
+TEST_F(ForeignChangesTest, ArchivedFilesThatCannotBeListedAreNotTakenForNone) {
+  AppendOld();
+  Close();
+  RepairElsewhere();
+  {
+    const testing::UnlistableDirectory unlistable(Path() / "lost");
+    EXPECT_FALSE(UndoRepairDb(Path()));
+    EXPECT_FALSE(CheckNoRepairDbToUndo(Path()));
+  }
+  Open();
+  EXPECT_EQ(ReadAll().size(), 1u);
+}
+
+TEST_F(ForeignChangesTest, ArchivedFilesFromBeforeOurLastOpenNeedNotBeListed) {
+  Close();
+  create_directory(Path() / "lost");
+  const testing::UnlistableDirectory unlistable(Path() / "lost");
+  EXPECT_TRUE(UndoRepairDb(Path()));
 }
 
 TEST_F(ForeignChangesTest, WithoutOurSyncedSizesARepairIsOnlyReported) {
@@ -175,7 +195,7 @@ TEST_F(ForeignChangesTest, AnInterruptedUndoIsRepeated) {
   AppendOld();
   Close();
   RepairElsewhere();
-  const std::filesystem::path wal = NumberedFiles(Path() / "lost", ".log").back();
+  const std::filesystem::path wal = ListNumberedFiles(Path() / "lost", ".log").value().back();
   create_hard_link(wal, Path() / wal.filename());
   remove(Path() / "CURRENT");
   Open();
@@ -192,7 +212,7 @@ TEST_F(ForeignChangesTest, ARepairIsNotUndoneOnceTheStoreHasBeenUsed) {
   Flush();
   Close();
   rename(dir_ / "kept", Path() / "lost");
-  for (const auto& wal : NumberedFiles(Path(), ".log")) remove(wal);
+  for (const auto& wal : ListNumberedFiles(Path(), ".log").value()) remove(wal);
   ASSERT_TRUE(UndoRepairDb(Path()));
   EXPECT_TRUE(exists(Path() / "CURRENT"));
   EXPECT_TRUE(exists(Path() / "lost"));
@@ -203,7 +223,7 @@ TEST_F(ForeignChangesTest, TheRemedyForANewerTableFormatFindsRocksDbsRepairUndon
   Flush();
   Close();
   RepairElsewhere();
-  GiveFormatVersion99(NumberedFiles(Path(), ".sst").front());
+  GiveFormatVersion99(ListNumberedFiles(Path(), ".sst").value().front());
   EXPECT_THAT(RepairStore({.store = Path(), .dry_run = true}).error().detail,
               ::testing::HasSubstr("lost/"));
   EXPECT_EQ(RepairStore({.store = Path()}).error().code, Errc::kUnsupportedVersion);
@@ -217,7 +237,7 @@ TEST_F(ForeignChangesTest, ANewerTableFormatIsNoDamageAfterAnotherBuildHasRun) {
   AppendOld();
   Flush();
   Close();
-  GiveFormatVersion99(NumberedFiles(Path(), ".sst").front());
+  GiveFormatVersion99(ListNumberedFiles(Path(), ".sst").value().front());
   const rocksdb::Options options;
   const auto opened = Database::Open(Path(), options, options, {}, rocksdb::FileSystem::Default());
   ASSERT_FALSE(opened);
@@ -228,7 +248,7 @@ TEST_F(ForeignChangesTest, ANewerTableFormatIsNotRepairedAway) {
   AppendOld();
   Flush();
   Close();
-  const std::filesystem::path table = NumberedFiles(Path(), ".sst").front();
+  const std::filesystem::path table = ListNumberedFiles(Path(), ".sst").value().front();
   OverwriteFooter(table, kVersionAt, "\x63");
   EXPECT_TRUE(CheckTableFormats(Path())) << "that alone is damage";
   GiveFormatVersion99(table);
@@ -237,7 +257,7 @@ TEST_F(ForeignChangesTest, ANewerTableFormatIsNotRepairedAway) {
   EXPECT_EQ(repaired.error().code, Errc::kUnsupportedVersion);
   EXPECT_THAT(repaired.error().detail, ::testing::HasSubstr("format_version 99"));
   EXPECT_THAT(repaired.error().detail, ::testing::HasSubstr("rewrite the SSTs"));
-  for (const std::filesystem::path& manifest : ManifestsOf(Path())) remove(manifest);
+  for (const std::filesystem::path& manifest : ManifestsOf(Path()).value()) remove(manifest);
   EXPECT_THAT(RepairStore({.store = Path()}).error().detail,
               ::testing::HasSubstr("a newer RocksDB repair"));
   EXPECT_TRUE(exists(table));

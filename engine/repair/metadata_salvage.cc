@@ -21,7 +21,8 @@ namespace gneiss::engine {
 Result<bool> MetadataSalvage::Check() {
   GNEISS_ASSIGN_OR_RETURN(logs_, CheckLogFiles(source_));
   if (logs_.of_manifest.empty()) {
-    for (const auto& [name, table] : ScanManifests(source_).tables) {
+    GNEISS_ASSIGN_OR_RETURN(const ManifestScan manifest, ScanManifests(source_));
+    for (const auto& [name, table] : manifest.tables) {
       if (!table.family.empty()) tables_.push_back(source_ / name);
     }
   } else {

@@ -164,7 +164,7 @@ Result<RepairReport> RepairStore(const RepairOptions& options) {
     }
   }
   report.intact_in_cache = std::move(differing);
-  report.has_journal = HasJournal(options.store);
+  GNEISS_ASSIGN_OR_RETURN(report.has_journal, HasJournal(options.store));
   return report;
 }
 

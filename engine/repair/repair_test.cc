@@ -570,7 +570,7 @@ TEST_F(RepairTest, WithoutAManifestNothingIsGivenToTheWrongPartition) {
   ASSERT_FALSE(report);
   EXPECT_EQ(report.error().code, Errc::kCorrupt);
   EXPECT_NE(report.error().detail.find("made by a clone"), std::string::npos);
-  EXPECT_EQ(ListStores(pristine_.path()), std::vector<fs::path>{store});
+  EXPECT_EQ(ListStores(pristine_.path()).value(), std::vector<fs::path>{store});
   EXPECT_FALSE(fs::exists(pristine_ / "store-00.repair"));
 }
 
@@ -652,7 +652,7 @@ TEST_F(RepairTest, AnInterruptedRepairIsBegunAgain) {
   std::ofstream(work / "000001.sst").put('x');
   ASSERT_TRUE(RepairStore({.store = store})->damaged);
   EXPECT_FALSE(fs::exists(work));
-  const auto kept = ListStores(pristine_.path());
+  const auto kept = ListStores(pristine_.path()).value();
   EXPECT_EQ(kept, std::vector<fs::path>{store});
 
   fs::create_directory(work);  // a store that was exchanged and not yet renamed

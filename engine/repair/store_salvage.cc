@@ -179,9 +179,10 @@ StoreSalvage::StoreSalvage(std::filesystem::path source, std::filesystem::path t
 // Without obsolete ones, and without those that a killed process was writing.
 Result<StoreSalvage::Tables> StoreSalvage::CheckTables() {
   Tables tables;
-  GNEISS_ASSIGN_OR_RETURN(const auto wals, ListNumberedFiles(source_, ".log"));
   GNEISS_ASSIGN_OR_RETURN(const auto files, ListNumberedFiles(source_, ".sst"));
-  const auto oldest_wal = wals.empty() ? UINT64_MAX : FileNumberOf(wals.front().filename());
+  std::uint64_t oldest_wal = UINT64_MAX;
+  for (const auto& [name, size] : logs_.wal_sizes)
+    oldest_wal = std::min(oldest_wal, FileNumberOf(name));
   for (const std::filesystem::path& file : files) {
     const auto listed = manifest_.tables.find(file.filename());
     const bool is_listed = listed != manifest_.tables.end();
@@ -198,13 +199,16 @@ Result<StoreSalvage::Tables> StoreSalvage::CheckTables() {
 }
 
 Result<bool> StoreSalvage::Check() {
-  manifest_ = ScanManifests(source_);
+  GNEISS_ASSIGN_OR_RETURN(manifest_, ScanManifests(source_));
   GNEISS_ASSIGN_OR_RETURN(logs_, CheckLogFiles(source_));
-  if (logs_.of_manifest.empty() && HasCutManifest(source_))
-    logs_.of_manifest.push_back({ManifestsOf(source_).back().filename(), "the file is truncated"});
+  if (logs_.of_manifest.empty()) {
+    GNEISS_ASSIGN_OR_RETURN(const bool is_cut, HasCutManifest(source_));
+    GNEISS_ASSIGN_OR_RETURN(const auto manifests, ManifestsOf(source_));
+    if (is_cut) logs_.of_manifest.push_back({manifests.back().filename(), "the file is truncated"});
+  }
+  GNEISS_ASSIGN_OR_RETURN(const auto unnamed, UnnamedTables(source_, manifest_));
   is_manifest_intact_ = logs_.of_manifest.empty() && !manifest_.families.empty() &&
-                        (logs_.has_synced_sizes ||
-                         std::ranges::none_of(UnnamedTables(source_, manifest_), IsReadableTable));
+                        (logs_.has_synced_sizes || std::ranges::none_of(unnamed, IsReadableTable));
   GNEISS_ASSIGN_OR_RETURN(Tables tables, CheckTables());
   TellImported(tables);
   for (auto& [file, scan] : tables) {

@@ -164,7 +164,7 @@ TEST_F(DamagedSegmentsTest, NorDoesAStartThatWasKilledHalfway) {
 // RocksDB would open the store as it was before it took them over, and delete them.
 TEST_F(DamagedSegmentsTest, AManifestThatWasCutShortCostsNoneThatWasTakenOver) {
   Write(0, kRecords);
-  const std::filesystem::path manifest = ManifestsOf(dir_ / "store-00").back();
+  const std::filesystem::path manifest = ManifestsOf(dir_ / "store-00").value().back();
   const std::uintmax_t before = std::filesystem::file_size(manifest);
   TakeOver();
   Abandon();
@@ -176,7 +176,7 @@ TEST_F(DamagedSegmentsTest, AManifestThatWasCutShortCostsNoneThatWasTakenOver) {
 
 // The same with the family: RocksDB would not know whose they are.
 TEST_F(DamagedSegmentsTest, NorAnyOfAPartitionOfWhichItAloneHasTold) {
-  const std::filesystem::path manifest = ManifestsOf(dir_ / "store-00").back();
+  const std::filesystem::path manifest = ManifestsOf(dir_ / "store-00").value().back();
   const std::uintmax_t before = std::filesystem::file_size(manifest);
   Write(0, kRecords);
   Abandon();

@@ -9,6 +9,7 @@
 #include "engine/files/data_blocks.h"
 #include "engine/files/failed_sync.h"
 #include "engine/files/keep_damaged.h"
+#include "engine/files/list_directory.h"
 #include "engine/files/numbered_files.h"
 #include "engine/files/rocks_file_system.h"
 #include "engine/files/sst_format.h"
@@ -144,20 +145,21 @@ class JournalReplay {
   std::size_t written_ = 0;
 };
 
-}  // namespace
-
-// Damage to the journal matters only where a segment has lost the same bytes.
-bool HasJournal(const std::filesystem::path& store) {
-  return !NumberedFiles(store / format::kSegmentsDirectory, kJournalExtension).empty();
+Result<std::vector<std::filesystem::path>> ListJournals(const std::filesystem::path& store) {
+  return EmptyIfMissing(ListNumberedFiles(store / format::kSegmentsDirectory, kJournalExtension));
 }
 
+}  // namespace
+
+Result<bool> HasJournal(const std::filesystem::path& store) {
+  GNEISS_ASSIGN_OR_RETURN(const auto journals, ListJournals(store));
+  return !journals.empty();
+}
+
+// Damage to the journal matters only where a segment has lost the same bytes.
 Status ReplayJournal(const std::filesystem::path& store, rocksdb::FileSystem& files) {
   const std::filesystem::path directory = store / format::kSegmentsDirectory;
-  std::error_code error;
-  const std::vector<std::filesystem::path> journals =
-      NumberedFiles(directory, kJournalExtension, error);
-  if (error && error != std::errc::no_such_file_or_directory)
-    return FromSystem(error, "list " + directory.string());
+  GNEISS_ASSIGN_OR_RETURN(const auto journals, ListJournals(store));
   if (journals.empty()) return {};
   GNEISS_ASSIGN_OR_RETURN(auto segments, ListSegments(store));
   JournalReplay replay(directory, std::move(segments), files);

@@ -93,6 +93,6 @@ class SegmentJournal {
 // Writes what a power cut has taken from the segments of `store`, fsyncs them, and deletes the
 // journal. Comes before anything else reads them.
 Status ReplayJournal(const std::filesystem::path& store, rocksdb::FileSystem& files);
-bool HasJournal(const std::filesystem::path& store);
+Result<bool> HasJournal(const std::filesystem::path& store);
 
 }  // namespace gneiss::engine

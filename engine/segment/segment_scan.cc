@@ -8,6 +8,7 @@
 
 #include "engine/base/rocks_status.h"
 #include "engine/files/data_blocks.h"
+#include "engine/files/list_directory.h"
 #include "engine/files/sst_format.h"
 #include "engine/format/format.h"
 #include "engine/segment/segment.h"
@@ -142,23 +143,15 @@ bool HasBlock(std::string_view text, Offset next) {
 }
 
 Result<std::vector<SegmentFile>> ListSegments(const std::filesystem::path& store) {
-  const std::filesystem::path directory = store / format::kSegmentsDirectory;
+  // Most stores have no such directory.
+  GNEISS_ASSIGN_OR_RETURN(const auto paths,
+                          EmptyIfMissing(ListDirectory(store / format::kSegmentsDirectory)));
   std::vector<SegmentFile> files;
-  std::error_code error;
-  for (std::filesystem::directory_iterator it(directory, error), end; !error && it != end;
-       it.increment(error)) {
-    if (const auto file = SegmentFile::Parse(it->path().filename().string())) {
-      files.push_back(*file);
-    }
+  for (const std::filesystem::path& path : paths) {
+    if (const auto file = SegmentFile::Parse(path.filename().string())) files.push_back(*file);
   }
-  if (error && error != std::errc::no_such_file_or_directory)  // most stores have none
-    return FromSystem(error, "list " + directory.string());
   std::ranges::sort(files);
   return files;
-}
-
-std::vector<SegmentFile> SegmentsOf(const std::filesystem::path& store) {
-  return ListSegments(store).value_or(std::vector<SegmentFile>());
 }
 
 }  // namespace gneiss::engine

@@ -48,7 +48,5 @@ bool HasBlock(std::string_view text, Offset next);
 
 // The segments of a store by family, oldest first, without opening it. Errors: kStorage.
 Result<std::vector<SegmentFile>> ListSegments(const std::filesystem::path& store);
-// None if they cannot be listed, so not for a caller that decides which records are kept.
-std::vector<SegmentFile> SegmentsOf(const std::filesystem::path& store);
 
 }  // namespace gneiss::engine

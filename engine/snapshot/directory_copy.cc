@@ -95,10 +95,10 @@ Status CopyDataDir(const fs::path& from, const fs::path& to, FileTransfer& trans
   std::error_code error;
   fs::create_directory(to, error);
   if (error) return Fail(Errc::kStorage, "create " + to.string() + ": " + error.message());
-  for (const fs::path& store : ListStores(from, error)) {
+  GNEISS_ASSIGN_OR_RETURN(const auto stores, ListStores(from));
+  for (const fs::path& store : stores) {
     GNEISS_RETURN_IF_ERROR(CopyDatabase(store, to / store.filename(), transfer));
   }
-  if (error) return Fail(Errc::kStorage, "list " + from.string() + ": " + error.message());
   for (const char* const name : format::kDirectoryFiles) {
     if (!fs::exists(from / name, error)) continue;
     GNEISS_RETURN_IF_ERROR(transfer.Copy(from / name, to / name));

@@ -103,15 +103,15 @@ Status DataDirectory::TakeId() {
 }
 
 Status DataDirectory::FindStores() {
-  std::error_code error;
-  for (const std::filesystem::path& store : ListStores(path_, error)) {
-    // One that cannot be looked into is offline, and the others are not.
-    if (!HoldsDatabase(store) && !HasTablesOrWals(store)) continue;
-    stores_.push_back(*format::ParseStoreDirectory(store.filename().string()));
+  const auto stores = ListStores(path_);
+  if (!stores) {
+    return Fail(Errc::kStorage, "The data directory " + path_.string() + " is not readable: " +
+                                    std::generic_category().message(stores.error().os_error) + ".");
   }
-  if (error) {
-    return Fail(Errc::kStorage, "The data directory " + path_.string() +
-                                    " is not readable: " + error.message() + ".");
+  for (const std::filesystem::path& store : *stores) {
+    // One that cannot be looked into is offline, and the others are not.
+    if (!HoldsDatabase(store) && !HasTablesOrWals(store).value_or(false)) continue;
+    stores_.push_back(*format::ParseStoreDirectory(store.filename().string()));
   }
   std::ranges::sort(stores_);
   return {};

@@ -77,8 +77,9 @@ Status RepairDataDirectories(const std::vector<fs::path>& directories, MetadataO
     // Before they are checked for missing files. Opening them reports a failure.
     for (const fs::path& database : {metadata, directory / kQuorumDirectory})
       std::ignore = UndoRepairDb(database);
+    const auto stores = ListStores(directory);  // claiming the directory reports a failure
     if (HoldsDatabase(metadata) || HoldsDatabase(directory / kQuorumDirectory) ||
-        std::ranges::any_of(ListStores(directory), HoldsDatabase))
+        (stores && std::ranges::any_of(*stores, HoldsDatabase)))
       ClearDamagedFiles(directory);
     GNEISS_RETURN_IF_ERROR(RepairMetadata(metadata, is_cache));
   }

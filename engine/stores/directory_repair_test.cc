@@ -51,7 +51,7 @@ TEST_F(DirectoryRepairTest, SmallFilesAreReplaced) {
 }
 
 TEST_F(DirectoryRepairTest, ATruncatedManifestLosesNothing) {
-  const fs::path manifest = ManifestsOf(metadata_).back();
+  const fs::path manifest = ManifestsOf(metadata_).value().back();
   fs::resize_file(manifest, fs::file_size(manifest) - 1);
   ExpectStartsWith(3);
 }

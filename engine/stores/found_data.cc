@@ -17,6 +17,7 @@
 #include "engine/api/membership.h"
 #include "engine/api/quorum_store.h"
 #include "engine/files/current_file.h"
+#include "engine/files/list_directory.h"
 #include "engine/files/store_directories.h"
 #include "engine/format/format.h"
 #include "engine/metadata/rocks_metadata_log.h"
@@ -92,19 +93,24 @@ bool HoldsRecords(const fs::path& log) {
   return std::ranges::any_of(text, [](char byte) { return byte != 0; });
 }
 
-bool WasWrittenTo(const fs::path& database) {
-  return std::ranges::any_of(List(database).names, [&](const std::string& name) {
-    return name.ends_with(".sst") || (name.ends_with(".log") && HoldsRecords(database / name));
+Result<bool> WasWrittenTo(const fs::path& database) {
+  GNEISS_ASSIGN_OR_RETURN(const auto files, ListDirectory(database));
+  return std::ranges::any_of(files, [](const fs::path& file) {
+    return file.extension() == ".sst" || (file.extension() == ".log" && HoldsRecords(file));
   });
 }
 
 // Before there can be a partition, the first start has written to the metadata.
 Status CheckNotEmptied(const fs::path& metadata, const std::vector<Contents>& directories) {
-  if (WasWrittenTo(metadata)) return {};
+  GNEISS_ASSIGN_OR_RETURN(const bool has_metadata, WasWrittenTo(metadata));
+  if (has_metadata) return {};
   for (const Contents& directory : directories) {
     if (!directory.needs_metadata) continue;
-    for (const fs::path& store : ListStores(directory.path)) {
-      if (!WasWrittenTo(store) && SegmentsOf(store).empty()) continue;
+    GNEISS_ASSIGN_OR_RETURN(const auto stores, EmptyIfMissing(ListStores(directory.path)));
+    for (const fs::path& store : stores) {
+      GNEISS_ASSIGN_OR_RETURN(const bool has_records, WasWrittenTo(store));
+      GNEISS_ASSIGN_OR_RETURN(const auto segments, ListSegments(store));
+      if (!has_records && segments.empty()) continue;
       return Fail(Errc::kCorrupt, "The metadata in " + metadata.string() +
                                       " has lost all of its records, and " + store.string() +
                                       " has some: restore its files, or start on a snapshot.");
@@ -145,7 +151,9 @@ Result<Contents> LookInto(const fs::path& path) {
     GNEISS_RETURN_IF_ERROR(CheckMetadata(metadata));
     contents.has_metadata = HoldsDatabase(metadata);
   }
-  contents.has_stores = std::ranges::any_of(ListStores(path), HoldsDatabase);
+  contents.has_stores = std::ranges::any_of(contents.names, [&](const std::string& name) {
+    return format::ParseStoreDirectory(name) && HoldsDatabase(path / name);
+  });
   if (!contents.IsOurs()) GNEISS_RETURN_IF_ERROR(CheckNotForeign(contents));
   return contents;
 }
@@ -256,7 +264,7 @@ Result<std::unique_ptr<MetadataLog>> OpenFoundMetadata(const FoundData& found) {
 std::uint64_t StoredBytes(const std::vector<fs::path>& data_dirs) {
   std::uint64_t bytes = 0;
   for (const fs::path& directory : data_dirs) {
-    for (const fs::path& store : ListStores(directory)) {
+    for (const fs::path& store : ListStores(directory).value_or(std::vector<fs::path>())) {
       std::error_code error;
       for (fs::recursive_directory_iterator it(store, error), end; !error && it != end;
            it.increment(error)) {

@@ -44,8 +44,10 @@ Status FlushStoppedStore(const std::filesystem::path& path, Replication replicat
                          const LogEnds& log_ends,
                          const std::shared_ptr<rocksdb::FileSystem>& files) {
   GNEISS_ASSIGN_OR_RETURN(const auto segments, ListSegments(path));
-  if (segments.empty() && !HasJournal(path)) return {};
-  if (HasCutManifest(path)) return Fail(Errc::kCorrupt, "the MANIFEST is truncated");
+  GNEISS_ASSIGN_OR_RETURN(const bool has_journal, HasJournal(path));
+  if (segments.empty() && !has_journal) return {};
+  GNEISS_ASSIGN_OR_RETURN(const bool is_cut, HasCutManifest(path));
+  if (is_cut) return Fail(Errc::kCorrupt, "the MANIFEST is truncated");
   StoreOptions options;
   options.path = path;
   options.budget.open_files_max = 256;
@@ -86,15 +88,14 @@ Status FlushStoppedStores(const std::vector<std::filesystem::path>& data_dirs,
   Status all;
   for (const std::filesystem::path& directory : directories) {
     const Replication copies = HasOwner(directory) ? Replication::kReplicated : Replication::kNone;
-    std::error_code error;
-    for (const std::filesystem::path& store : ListStores(directory, error)) {
+    GNEISS_ASSIGN_OR_RETURN(const auto stores, ListStores(directory));
+    for (const std::filesystem::path& store : stores) {
       const Status flushed = FlushStoppedStore(store, copies, *log_ends, files);
       if (flushed || !all) continue;
       all = Fail(flushed.error().code, "Segments are left in " + store.string() + " (" +
                                            flushed.error().detail +
                                            "): start the broker, and run this command again.");
     }
-    if (error) return Fail(Errc::kStorage, directory.string() + ": " + error.message() + ".");
   }
   return all;
 }

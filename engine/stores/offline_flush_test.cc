@@ -17,7 +17,9 @@ namespace {
 class OfflineFlushTest : public testing::SegmentedFixture {
  protected:
   Status FlushStopped() { return FlushStoppedStores({dir_.path()}, dir_.path()); }
-  std::vector<SegmentFile> Left() const { return SegmentsOf(SegmentsDir().parent_path()); }
+  std::vector<SegmentFile> Left() const {
+    return ListSegments(SegmentsDir().parent_path()).value();
+  }
   std::filesystem::path OnlySegment() const { return SegmentsDir() / Left().at(0).Name(); }
 };
 

@@ -13,6 +13,7 @@
 
 #include "engine/base/parallel.h"
 #include "engine/base/rocks_status.h"
+#include "engine/files/numbered_files.h"
 #include "engine/repair/cut_manifest.h"
 #include "engine/repair/repair.h"
 #include "engine/rocks/rocksdb_releases.h"
@@ -65,9 +66,9 @@ constexpr std::size_t kNoDirectory = std::numeric_limits<std::size_t>::max();
 Result<std::shared_ptr<Store>> OpenOrRepair(StoreOptions options) {
   const Status cleared = ClearInterruptedRepair(options.path);
   LOG_IF(WARNING, !cleared) << cleared.error().detail;
-  Result<std::shared_ptr<Store>> opened = HasCutManifest(options.path)
-                                              ? Fail(Errc::kCorrupt, "the MANIFEST is truncated")
-                                              : Store::Open(options);
+  GNEISS_ASSIGN_OR_RETURN(const bool is_cut, HasCutManifest(options.path));
+  Result<std::shared_ptr<Store>> opened =
+      is_cut ? Fail(Errc::kCorrupt, "the MANIFEST is truncated") : Store::Open(options);
   if (opened || opened.error().code != Errc::kCorrupt) return opened;
   LOG(ERROR) << "a store is repaired before it is served path=" << options.path.string()
              << " cause=\"" << opened.error().detail << "\"";
@@ -234,10 +235,10 @@ StoreSet::StoreSlot& StoreSet::SlotOf(const format::Placement& id) {
     missing->directory = i;
     missing->path = directories_[i].claim->StorePath(id.store);
     missing->cause = "it is not there, or its files are missing";
-    std::error_code error;
-    const std::filesystem::directory_iterator listed(missing->path, error);
-    missing->is_lost = !error || error == std::errc::no_such_file_or_directory;
-    if (!missing->is_lost) missing->cause = "it cannot be listed: " + error.message();
+    const Result<bool> has_files = HasTablesOrWals(missing->path);
+    missing->is_lost = has_files && !*has_files;
+    if (!missing->is_lost)
+      missing->cause = has_files ? "it could not be listed at startup" : has_files.error().detail;
   }
   return *slots_.emplace_back(std::move(missing));
 }

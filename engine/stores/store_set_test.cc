@@ -116,20 +116,20 @@ class StoreSetTest : public ::testing::Test {
     wal::Framer framer;
     std::string text;
     framer.Add("\x7f", text);
-    for (const fs::path& manifest : ManifestsOf(store)) {
+    for (const fs::path& manifest : ManifestsOf(store).value()) {
       std::ofstream(manifest, std::ios::binary) << text;
     }
   }
   std::map<fs::path, std::uintmax_t> ManifestSizes() {
     std::map<fs::path, std::uintmax_t> sizes;
     for (const auto& store : engine_->stores()) {
-      sizes[store->path()] = fs::file_size(ManifestsOf(store->path()).back());
+      sizes[store->path()] = fs::file_size(ManifestsOf(store->path()).value().back());
     }
     return sizes;
   }
   // Within the first record that was written when it had this size.
   static void CutManifest(const fs::path& store, std::uintmax_t size) {
-    const fs::path manifest = ManifestsOf(store).back();
+    const fs::path manifest = ManifestsOf(store).value().back();
     ASSERT_GT(fs::file_size(manifest), size + 5);
     fs::resize_file(manifest, size + 5);
   }

@@ -3,10 +3,11 @@
 
 #include <glog/logging.h>
 
-#include <algorithm>
 #include <system_error>
 #include <vector>
 
+#include "engine/base/rocks_status.h"
+#include "engine/files/list_directory.h"
 #include "engine/files/store_directories.h"
 #include "engine/format/format.h"
 #include "engine/segment/segment_scan.h"
@@ -14,53 +15,49 @@
 namespace gneiss::engine {
 namespace {
 
-std::vector<std::filesystem::path> SortedPathsIn(const std::filesystem::path& directory) {
-  std::vector<std::filesystem::path> paths;
-  std::error_code error;
-  for (std::filesystem::directory_iterator it(directory, error), end; !error && it != end;
-       it.increment(error)) {
-    paths.push_back(it->path());
+namespace fs = std::filesystem;
+
+Status CheckSegments(const fs::path& data_dir) {
+  GNEISS_ASSIGN_OR_RETURN(const auto stores, EmptyIfMissing(ListStores(data_dir)));
+  for (const fs::path& store : stores) {
+    GNEISS_ASSIGN_OR_RETURN(const auto segments, ListSegments(store));
+    for (const SegmentFile& file : segments) {
+      const fs::path path = store / format::kSegmentsDirectory / file.Name();
+      if (!IsCompleteSegment(path, file))
+        return Fail(Errc::kCorrupt, "segment is damaged path=" + path.string());
+    }
   }
-  std::ranges::sort(paths);
-  return paths;
+  return {};
 }
 
 }  // namespace
 
-std::string ListWriteAheadLogs(const std::filesystem::path& data_dir) {
+Result<std::string> ListWriteAheadLogs(const fs::path& data_dir) {
+  std::vector<fs::path> logs;
+  GNEISS_ASSIGN_OR_RETURN(const auto stores, ListStores(data_dir));
+  for (const fs::path& store : stores) {
+    GNEISS_ASSIGN_OR_RETURN(const auto files, ListDirectory(store));
+    for (const fs::path& file : files) {
+      if (file.extension() == ".log") logs.push_back(store.filename() / file.filename());
+    }
+    GNEISS_ASSIGN_OR_RETURN(const auto segments, ListSegments(store));
+    for (const SegmentFile& file : segments)
+      logs.push_back(store.filename() / format::kSegmentsDirectory / file.Name());
+  }
   std::string text;
-  const auto add = [&](const std::filesystem::path& relative) {
+  for (const fs::path& log : logs) {
     std::error_code error;
-    const auto bytes = std::filesystem::file_size(data_dir / relative, error);
-    if (!error) text += relative.string() + " " + std::to_string(bytes) + "\n";
-  };
-  for (const std::filesystem::path& store : ListStores(data_dir)) {
-    for (const std::filesystem::path& file : SortedPathsIn(store)) {
-      if (file.extension() == ".log") add(store.filename() / file.filename());
-    }
-    for (const SegmentFile& file : SegmentsOf(store)) {
-      add(store.filename() / format::kSegmentsDirectory / file.Name());
-    }
+    const auto bytes = fs::file_size(data_dir / log, error);
+    if (error) return FromSystem(error, "stat " + (data_dir / log).string());
+    text += log.string() + " " + std::to_string(bytes) + "\n";
   }
   return text;
 }
 
-bool AreSegmentsIntact(const std::filesystem::path& data_dir) {
-  for (const std::filesystem::path& store : ListStores(data_dir)) {
-    const Result<std::vector<SegmentFile>> segments = ListSegments(store);
-    if (!segments) {
-      LOG(ERROR) << "the last shutdown counts as unclean: " << segments.error().detail;
-      return false;
-    }
-    for (const SegmentFile& file : *segments) {
-      const std::filesystem::path path = store / format::kSegmentsDirectory / file.Name();
-      if (IsCompleteSegment(path, file)) continue;
-      LOG(ERROR) << "segment is damaged, so the last shutdown counts as unclean path="
-                 << path.string();
-      return false;
-    }
-  }
-  return true;
+bool AreSegmentsIntact(const fs::path& data_dir) {
+  const Status checked = CheckSegments(data_dir);
+  LOG_IF(ERROR, !checked) << "the last shutdown counts as unclean: " << checked.error().detail;
+  return checked.has_value();
 }
 
 }  // namespace gneiss::engine

@@ -80,7 +80,8 @@ Status RepairStores(const BrokerConfig& config, const std::string& store, bool d
     }
     if (!dry_run) GNEISS_RETURN_IF_ERROR(BecomeOwnerOf(directory));
     GNEISS_ASSIGN_OR_RETURN(const auto claim, engine::DataDirectory::Claim(directory));
-    for (const auto& path : engine::ListStores(directory)) {
+    GNEISS_ASSIGN_OR_RETURN(const auto stores, engine::ListStores(directory));
+    for (const auto& path : stores) {
       if (!store.empty() && path.filename() != store) continue;
       found = true;
       const auto report = engine::RepairStore({.store = path, .dry_run = dry_run});

@@ -118,7 +118,7 @@ Status SeedMarker::Discard() {
   GNEISS_ASSIGN_OR_RETURN(const std::string ids, server::ReadFileBytes(path_));
   for (const auto& claim : claims) {
     if (!ids.contains(engine::format::DirectoryIdText(claim->id()))) continue;
-    Directories parts = engine::ListStores(claim->path());
+    GNEISS_ASSIGN_OR_RETURN(Directories parts, engine::ListStores(claim->path()));
     parts.push_back(claim->path() / engine::format::kMetadataDirectory);
     parts.push_back(claim->path() / engine::format::kReserveFile);
     parts.push_back(claim->path() / engine::kKeyIndexDirectory);

@@ -15,6 +15,7 @@
 #include "engine/testing/batches.h"
 #include "engine/testing/damage.h"
 #include "engine/testing/temp_dir.h"
+#include "engine/testing/unlistable_directory.h"
 
 namespace gneiss::server {
 namespace {
@@ -68,6 +69,16 @@ class CleanStopTest : public ::testing::Test {
   const std::vector<std::filesystem::path> directories_{root_.path() / "a", root_.path() / "b"};
   std::filesystem::path store_, log_;
 };
+
+// A marker without the sizes of the logs would pass whatever is truncated later.
+TEST_F(CleanStopTest, NoneIsNotedWhileAStoreCannotBeListed) {
+  ASSERT_TRUE(TakeCleanStop(directories_));
+  {
+    const engine::testing::UnlistableDirectory unlistable(store_);
+    EXPECT_FALSE(NoteCleanStop(directories_, 43));
+  }
+  EXPECT_FALSE(TakeCleanStop(directories_));
+}
 
 TEST_F(CleanStopTest, HoldsUntilTheBrokerHasRegistered) {
   EXPECT_EQ(Start(), 42);
