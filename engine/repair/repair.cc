@@ -66,10 +66,9 @@ Status ClearWorkplace(const std::filesystem::path& store, const std::filesystem:
 }
 
 Status BeginWork(const std::filesystem::path& work) {
-  std::error_code error;
-  error = CreatePrivateDirectory(work, 0750);  // it becomes the store
-  std::ofstream marker(work / kUnfinished);
-  if (error || !marker) return Fail(Errc::kStorage, "cannot write to " + work.string());
+  std::error_code error = CreatePrivateDirectory(work, 0750);  // it becomes the store
+  if (!error && !std::ofstream(work / kUnfinished)) error.assign(errno, std::generic_category());
+  if (error) return FromSystem(error, "cannot write to " + work.string());
   return {};
 }
 
@@ -164,7 +163,8 @@ Result<RepairReport> RepairStore(const RepairOptions& options) {
     }
   }
   report.intact_in_cache = std::move(differing);
-  GNEISS_ASSIGN_OR_RETURN(report.has_journal, HasJournal(options.store));
+  // For a note only, which must not fail a finished repair.
+  report.has_journal = HasJournal(options.store).value_or(true);
   return report;
 }
 

@@ -8,6 +8,8 @@
 #include <memory>
 
 #include "engine/api/membership.h"
+#include "engine/files/manifest_scan.h"
+#include "engine/files/store_directories.h"
 #include "engine/rocks_engine.h"
 #include "engine/stores/found_data.h"
 #include "engine/testing/batches.h"
@@ -83,6 +85,22 @@ TEST_F(LostDirectoryTest, ReplicaOnAFailedDiskStaysOfflineUntilItIsReassigned) {
   EXPECT_EQ(EndOf(1, Leader::kOther), -1);
   engine_->DropPartition({"orders", PartitionId(1)}, topic_id_);
   EXPECT_EQ(EndOf(1, Leader::kOther), 0);
+}
+
+TEST_F(LostDirectoryTest, StoreIsNotLostIfASystemCallOfItsRepairFails) {
+  const auto stores = ListStores(dir_ / "b").value();
+  for (const std::filesystem::path& store : stores) {
+    remove(ManifestsOf(store).value().back());
+    const std::filesystem::path workplace = store.string() + ".repair";
+    create_symlink(workplace, workplace);
+  }
+  Restart();
+  EXPECT_EQ(EndOf(1, Leader::kOther), -1);
+  engine_.reset();
+  for (const std::filesystem::path& store : stores)
+    std::filesystem::remove(store.string() + ".repair");
+  Restart();
+  EXPECT_EQ(EndOf(1), 1);
 }
 
 TEST_F(LostDirectoryTest, BrokerStartsWithoutItsMetadataStoreIfTheOtherDisksNameTheirOwner) {

@@ -76,7 +76,8 @@ Result<std::shared_ptr<Store>> OpenOrRepair(StoreOptions options) {
   if (!report && report.error().code == Errc::kUnsupportedVersion)
     return std::unexpected(report.error());
   if (!report) {
-    return Fail(Errc::kCorrupt,
+    // After a failed system call, such as for want of descriptors, another attempt may succeed.
+    return Fail(report.error().os_error != 0 ? Errc::kStorage : Errc::kCorrupt,
                 opened.error().detail + "; the repair has failed: " + report.error().detail,
                 report.error().os_error);
   }
