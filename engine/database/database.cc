@@ -166,9 +166,11 @@ rocksdb::Status Database::OpenPastDamage(
 
 bool Database::HasDamagedWal() const {
   file_system_->synced_sizes().Flush();
-  const Result<LogCheck> logs = CheckLogFiles(db_->GetName());
-  if (!logs || logs->of_wal.empty()) return false;
-  LOG(ERROR) << "flushing all memtables: " << logs->ToStatus(db_->GetName()).error().detail;
+  Result<LogCheck> logs = CheckLogFiles(db_->GetName());
+  if (!logs) logs = CheckLogFiles(db_->GetName());  // a flush may just have deleted a file
+  if (logs && logs->of_wal.empty()) return false;
+  LOG(ERROR) << "flushing all memtables: "
+             << (logs ? logs->ToStatus(db_->GetName()).error() : logs.error()).detail;
   return true;
 }
 

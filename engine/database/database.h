@@ -44,6 +44,7 @@ class Database {
   rocksdb::DB& db() const { return *db_; }
   RocksFileSystem& file_system() const { return *file_system_; }
   // For a shutdown: the memtables still have all that a damaged WAL file has lost. Reads the WAL.
+  // One that cannot be read counts as damaged.
   bool HasDamagedWal() const;
 
   // The families that Open found, each to be taken once.

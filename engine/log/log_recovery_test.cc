@@ -57,7 +57,8 @@ class LogRecoveryTest : public testing::FaultyDiskFixture {
   void LoseState() {
     Flush();
     Close();
-    for (const auto& [name, table] : ScanManifests(StorePath()).value().tables) {
+    const ManifestScan manifest = ScanManifests(StorePath()).value();
+    for (const auto& [name, table] : manifest.tables) {
       if (table.family == format::kStateFamily) fs::remove(StorePath() / name);
     }
   }
@@ -179,7 +180,8 @@ TEST_F(LogRecoveryTest, AMissingSstBesideTheOutputOfAnInterruptedCompactionIsSal
   Append({"first"});
   Flush();
   Close();
-  for (const auto& [name, table] : ScanManifests(StorePath()).value().tables) {
+  const ManifestScan manifest = ScanManifests(StorePath()).value();
+  for (const auto& [name, table] : manifest.tables) {
     if (table.family != "orders-0") continue;
     fs::rename(StorePath() / name, StorePath() / "000099.sst");
   }
@@ -266,6 +268,17 @@ TEST_F(LogRecoveryTest, AShutdownSavesWhatADamagedWalHasLost) {
   for (const char* value : {"first", "second", "third"}) Append({value});
   ASSERT_EQ(testing::FlipText(StorePath(), ".log", "second"), 1);
   Reopen();
+  EXPECT_EQ(ReadAll(), (Values{"first", "second", "third"}));
+}
+
+TEST_F(LogRecoveryTest, AShutdownDoesNotRelyOnAWalThatItCannotCheck) {
+  for (const char* value : {"first", "second", "third"}) Append({value});
+  ASSERT_EQ(testing::FlipText(StorePath(), ".log", "second"), 1);
+  const fs::path unreadable = StorePath() / "999999.log";
+  fs::create_symlink(unreadable, unreadable);
+  Close();
+  fs::remove(unreadable);
+  Open();
   EXPECT_EQ(ReadAll(), (Values{"first", "second", "third"}));
 }
 
