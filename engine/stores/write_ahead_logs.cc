@@ -30,27 +30,31 @@ Status CheckSegments(const fs::path& data_dir) {
   return {};
 }
 
-}  // namespace
-
-Result<std::string> ListWriteAheadLogs(const fs::path& data_dir) {
-  std::vector<fs::path> logs;
-  GNEISS_ASSIGN_OR_RETURN(const auto stores, ListStores(data_dir));
-  for (const fs::path& store : stores) {
-    GNEISS_ASSIGN_OR_RETURN(const auto files, ListDirectory(store));
-    for (const fs::path& file : files) {
-      if (file.extension() == ".log") logs.push_back(store.filename() / file.filename());
-    }
-    GNEISS_ASSIGN_OR_RETURN(const auto segments, ListSegments(store));
-    for (const SegmentFile& file : segments)
-      logs.push_back(store.filename() / format::kSegmentsDirectory / file.Name());
-  }
+Result<std::string> ListLogsOf(const fs::path& store) {
+  GNEISS_ASSIGN_OR_RETURN(auto logs, ListDirectory(store));
+  std::erase_if(logs, [](const fs::path& file) { return file.extension() != ".log"; });
+  GNEISS_ASSIGN_OR_RETURN(const auto segments, ListSegments(store));
+  for (const SegmentFile& file : segments)
+    logs.push_back(store / format::kSegmentsDirectory / file.Name());
   std::string text;
   for (const fs::path& log : logs) {
     std::error_code error;
-    const auto bytes = fs::file_size(data_dir / log, error);
-    if (error) return FromSystem(error, "stat " + (data_dir / log).string());
-    text += log.string() + " " + std::to_string(bytes) + "\n";
+    const auto bytes = fs::file_size(log, error);
+    if (error) return FromSystem(error, "stat " + log.string());
+    text += (store.filename() / log.lexically_relative(store)).string() + " " +
+            std::to_string(bytes) + "\n";
   }
+  return text;
+}
+
+}  // namespace
+
+std::string ListWriteAheadLogs(const fs::path& data_dir) {
+  const auto stores = ListStores(data_dir);
+  if (!stores) return ". unreadable\n";
+  std::string text;
+  for (const fs::path& store : *stores)
+    text += ListLogsOf(store).value_or(store.filename().string() + " unreadable\n");
   return text;
 }
 

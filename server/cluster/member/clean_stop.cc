@@ -49,8 +49,7 @@ std::optional<std::int64_t> Read(const std::filesystem::path& directory) {
   if (!std::getline(file, text)) return std::nullopt;
   const auto epoch = ParseNumber<std::int64_t>(text);
   const std::string logs(std::istreambuf_iterator<char>(file), {});
-  if (!logs.empty() && logs != engine::ListWriteAheadLogs(directory).value_or(""))
-    return std::nullopt;
+  if (!logs.empty() && logs != engine::ListWriteAheadLogs(directory)) return std::nullopt;
   return epoch && *epoch >= 0 ? epoch : std::nullopt;
 }
 
@@ -58,8 +57,7 @@ std::optional<std::int64_t> Read(const std::filesystem::path& directory) {
 
 Status NoteCleanStop(std::span<const std::filesystem::path> log_dirs, std::int64_t broker_epoch) {
   for (const std::filesystem::path& directory : log_dirs) {
-    GNEISS_ASSIGN_OR_RETURN(const std::string logs, engine::ListWriteAheadLogs(directory));
-    GNEISS_RETURN_IF_ERROR(Write(directory, broker_epoch, logs));
+    GNEISS_RETURN_IF_ERROR(Write(directory, broker_epoch, engine::ListWriteAheadLogs(directory)));
   }
   return {};
 }
