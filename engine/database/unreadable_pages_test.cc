@@ -194,7 +194,8 @@ TEST_F(UnreadablePagesTest, SoIsOneWithoutAManifest) {
   for (const bool is_there : {true, false}) {
     SCOPED_TRACE(is_there);
     Close();
-    for (const auto& manifest : ManifestsOf(dir_ / "store-00").value()) {
+    const auto manifests = ManifestsOf(dir_ / "store-00").value();
+    for (const auto& manifest : manifests) {
       std::filesystem::remove(manifest);
       if (is_there) std::ofstream(manifest).close();  // without a word
     }

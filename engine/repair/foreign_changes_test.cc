@@ -212,7 +212,8 @@ TEST_F(ForeignChangesTest, ARepairIsNotUndoneOnceTheStoreHasBeenUsed) {
   Flush();
   Close();
   rename(dir_ / "kept", Path() / "lost");
-  for (const auto& wal : ListNumberedFiles(Path(), ".log").value()) remove(wal);
+  const auto wals = ListNumberedFiles(Path(), ".log").value();
+  for (const auto& wal : wals) remove(wal);
   ASSERT_TRUE(UndoRepairDb(Path()));
   EXPECT_TRUE(exists(Path() / "CURRENT"));
   EXPECT_TRUE(exists(Path() / "lost"));
@@ -257,7 +258,8 @@ TEST_F(ForeignChangesTest, ANewerTableFormatIsNotRepairedAway) {
   EXPECT_EQ(repaired.error().code, Errc::kUnsupportedVersion);
   EXPECT_THAT(repaired.error().detail, ::testing::HasSubstr("format_version 99"));
   EXPECT_THAT(repaired.error().detail, ::testing::HasSubstr("rewrite the SSTs"));
-  for (const std::filesystem::path& manifest : ManifestsOf(Path()).value()) remove(manifest);
+  const auto manifests = ManifestsOf(Path()).value();
+  for (const std::filesystem::path& manifest : manifests) remove(manifest);
   EXPECT_THAT(RepairStore({.store = Path()}).error().detail,
               ::testing::HasSubstr("a newer RocksDB repair"));
   EXPECT_TRUE(exists(table));

@@ -116,7 +116,8 @@ class StoreSetTest : public ::testing::Test {
     wal::Framer framer;
     std::string text;
     framer.Add("\x7f", text);
-    for (const fs::path& manifest : ManifestsOf(store).value()) {
+    const auto manifests = ManifestsOf(store).value();
+    for (const fs::path& manifest : manifests) {
       std::ofstream(manifest, std::ios::binary) << text;
     }
   }
