@@ -118,7 +118,8 @@ package-arm64: sysroot-arm64
 # The tests of the engine and the protocol, and real clients, under qemu-user.
 build-test-arm64: sysroot-arm64
 	cmake --preset arm64 -DGNEISS_TESTS=ON
-	$(BUILD) build-arm64 -j $(JOBS) --target $(PROGRAMS) gneiss_raft engine/all protocol/all
+	$(BUILD) build-arm64 -j $(JOBS) --target $(PROGRAMS) gneiss_raft engine/all protocol/all \
+	  all_engine_tests all_protocol_tests
 
 test-arm64: build-test-arm64
 	packaging/arm64/emulate.sh cmake/run_tests.py build-arm64/test.xml --test-dir build-arm64 -j $(JOBS) \
