@@ -173,8 +173,12 @@ TEST_F(FoundDataTest, ADirectoryThatCannotBeReadMayHaveTheMetadata) {
   Put("b", "a file");
   EXPECT_THAT(Refusal({a_, b_}), HasSubstr(b_.string() + " is not readable"));
   PutCluster("a");
-  EXPECT_EQ(FindData({a_, b_}, std::nullopt)->metadata_dir, a_);
-  EXPECT_THAT(FindData({a_, b_}, std::nullopt)->new_dirs, IsEmpty());
+  EXPECT_THAT(Refusal({a_, b_}), HasSubstr(b_.string() + ": Not a directory"))
+      << "the metadata is empty, and b may have records";
+  Put("a/metadata/000004.log");
+  const FoundData found = FindData({a_, b_}, std::nullopt).value();
+  EXPECT_EQ(found.metadata_dir, a_);
+  EXPECT_THAT(found.new_dirs, IsEmpty());
 }
 
 TEST_F(FoundDataTest, ADirectoryThatMayNotBeEnteredIsOneSentence) {
