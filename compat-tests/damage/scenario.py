@@ -194,10 +194,20 @@ class Scenario:
         self._model.check_delivery()
         self._nodes.await_ready()
         if not self._is_alone:
-            address = self._victim.place.address
-            verify = self._nodes.run("cluster", "verify", f"--bootstrap-server={address}")
-            assert verify.returncode == 0, verify.stdout + verify.stderr
+            self._verify_replicas()
         return "healed"
+
+    def _verify_replicas(self) -> None:
+        address = f"--bootstrap-server={self._victim.place.address}"
+        verify = functools.partial(self._nodes.run, "cluster", "verify", address)
+        was_found = b"a file is damaged" in (self._victim.place.folder / "log").read_bytes()
+        result = verify()
+        # Reads need no index of an SST, so the checks may have passed before its repair has ended.
+        if was_found and " is damaged" in result.stdout:
+            wait_until(lambda: " is damaged" not in verify().stdout, "the repair", SECONDS)
+            self._retry(lambda: self._nodes.elect(self._victim))
+            result = verify()
+        assert result.returncode == 0, result.stdout + result.stderr
 
     def _await_started(self) -> None:
         victim = self._victim
