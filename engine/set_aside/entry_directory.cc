@@ -13,6 +13,7 @@
 
 #include "engine/base/rocks_status.h"
 #include "engine/base/sync_directory.h"
+#include "engine/files/list_directory.h"
 #include "engine/files/small_files.h"
 
 namespace gneiss::engine {
@@ -24,17 +25,6 @@ constexpr char kSetAsideDirectory[] = "set-aside";
 constexpr char kEntryFile[] = "ENTRY";
 constexpr char kPartialEntry[] = ".partial";
 constexpr std::size_t kTopicInIdMax = 100;
-
-Result<std::vector<fs::path>> SortedChildren(const fs::path& directory) {
-  std::vector<fs::path> children;
-  std::error_code error;
-  for (fs::directory_iterator it(directory, error), end; !error && it != end; it.increment(error)) {
-    children.push_back(it->path());
-  }
-  if (error) return FromSystem(error, "list " + directory.string());
-  std::ranges::sort(children);
-  return children;
-}
 
 // The same for the same offsets, files and reason.
 std::string EntryId(const SetAsideEntry& entry, const std::vector<SetAsideFile>& files) {
@@ -156,7 +146,7 @@ Result<SetAsideEntry> CreateSetAsideEntry(const fs::path& data_dir, SetAsideEntr
 }
 
 Result<std::vector<fs::path>> FilesOfEntry(const fs::path& directory) {
-  GNEISS_ASSIGN_OR_RETURN(std::vector<fs::path> files, SortedChildren(directory));
+  GNEISS_ASSIGN_OR_RETURN(std::vector<fs::path> files, ListDirectory(directory));
   std::erase_if(files, [](const fs::path& file) {
     return file.extension() != ".sst" && file.extension() != ".open";
   });
@@ -165,7 +155,7 @@ Result<std::vector<fs::path>> FilesOfEntry(const fs::path& directory) {
 
 void RemovePartialEntries(const fs::path& data_dir) {
   for (const fs::path& child :
-       SortedChildren(data_dir / kSetAsideDirectory).value_or(std::vector<fs::path>())) {
+       ListDirectory(data_dir / kSetAsideDirectory).value_or(std::vector<fs::path>())) {
     std::error_code error;  // the next start tries again
     if (child.extension() == kPartialEntry) fs::remove_all(child, error);
   }
@@ -176,7 +166,7 @@ Result<std::vector<SetAsideEntry>> ListSetAside(const fs::path& data_dir) {
   const fs::path root = data_dir / kSetAsideDirectory;
   std::error_code error;
   if (!fs::exists(root, error) && !error && fs::exists(data_dir, error)) return entries;
-  GNEISS_ASSIGN_OR_RETURN(const std::vector<fs::path> children, SortedChildren(root));
+  GNEISS_ASSIGN_OR_RETURN(const std::vector<fs::path> children, ListDirectory(root));
   for (const fs::path& child : children) {
     if (child.extension() != kPartialEntry) entries.push_back(ReadEntryDirectory(child));
   }
