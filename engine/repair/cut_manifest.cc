@@ -106,9 +106,9 @@ Result<bool> HasUnnamedFamily(const fs::path& store, std::uint32_t newest,
 }  // namespace
 
 Result<bool> HasCutManifest(const fs::path& store) {
-  GNEISS_ASSIGN_OR_RETURN(auto manifests, ManifestsOf(store));
-  // An interrupted roll leaves a torn one beside the current one.
-  if (const auto current = CurrentManifest(store)) manifests = {store / *current};
+  const auto current = CurrentManifest(store);  // an interrupted roll leaves a torn one beside it
+  GNEISS_ASSIGN_OR_RETURN(const auto manifests,
+                          current ? std::vector{store / *current} : ManifestsOf(store));
   if (std::ranges::none_of(manifests, EndsWithinRecord)) return false;
   GNEISS_ASSIGN_OR_RETURN(const ManifestScan manifest, ScanManifests(store));
   GNEISS_ASSIGN_OR_RETURN(const auto logs, ListNumberedFiles(store, ".log"));
