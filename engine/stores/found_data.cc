@@ -18,6 +18,7 @@
 #include "engine/api/quorum_store.h"
 #include "engine/files/current_file.h"
 #include "engine/files/list_directory.h"
+#include "engine/files/numbered_files.h"
 #include "engine/files/store_directories.h"
 #include "engine/format/format.h"
 #include "engine/metadata/rocks_metadata_log.h"
@@ -75,11 +76,9 @@ Contents List(const fs::path& path) {
 
 // RocksDB would begin a new database there, and delete the files of the old one.
 Status CheckMetadata(const fs::path& metadata) {
-  const Contents contents = List(metadata);
-  const bool has_data = std::ranges::any_of(contents.names, [](const std::string& name) {
-    return name.ends_with(".sst") || name.ends_with(".log");
-  });
-  if (!has_data || HoldsDatabase(metadata)) return {};
+  if (HoldsDatabase(metadata)) return {};
+  GNEISS_ASSIGN_OR_RETURN(const bool has_data, HasTablesOrWals(metadata));
+  if (!has_data) return {};
   return Fail(Errc::kCorrupt, "The metadata in " + metadata.string() + " has lost its file " +
                                   kCurrentFile + ": restore it, or start on a snapshot.");
 }

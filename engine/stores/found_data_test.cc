@@ -181,6 +181,13 @@ TEST_F(FoundDataTest, ADirectoryThatCannotBeReadMayHaveTheMetadata) {
   EXPECT_THAT(found.new_dirs, IsEmpty());
 }
 
+TEST_F(FoundDataTest, MetadataThatCannotBeListedIsNotReplacedByThatOfAnotherCluster) {
+  Put("a/metadata");
+  PutCluster("b");
+  Put("b/metadata/000004.log");
+  EXPECT_THAT(Refusal({a_, b_}), HasSubstr((a_ / "metadata").string() + ": Not a directory"));
+}
+
 TEST_F(FoundDataTest, ADirectoryThatMayNotBeEnteredIsOneSentence) {
   PutCluster("a");
   fs::permissions(a_, fs::perms::none);
