@@ -20,6 +20,7 @@
 #include "engine/files/current_file.h"
 #include "engine/files/failed_sync.h"
 #include "engine/files/foreign_changes.h"
+#include "engine/files/list_directory.h"
 #include "engine/files/unreadable_table.h"
 #include "engine/rocks/rocks_logger.h"
 #include "engine/rocks/rocks_options.h"
@@ -48,13 +49,9 @@ struct DatabaseContents {
 std::optional<DatabaseContents> ContentsOf(const std::filesystem::path& path) {
   const std::optional<std::string> manifest = CurrentManifest(path);
   if (!manifest) return std::nullopt;
-  DatabaseContents contents{.manifest = *manifest, .files = {}};
-  std::error_code error;
-  for (std::filesystem::directory_iterator it(path, error), end; !error && it != end;
-       it.increment(error)) {
-    contents.files.insert(it->path());
-  }
-  return error ? std::nullopt : std::optional(std::move(contents));
+  const auto files = ListDirectory(path);
+  if (!files) return std::nullopt;
+  return DatabaseContents{.manifest = *manifest, .files = {files->begin(), files->end()}};
 }
 
 // RocksDB cleans up only when it has opened. Until then what each attempt has made would take the

@@ -8,9 +8,8 @@
 #include <string>
 #include <string_view>
 #include <system_error>
-#include <utility>
-#include <vector>
 
+#include "engine/files/manifest_scan.h"
 #include "engine/files/rocks_file_system.h"
 #include "engine/files/wal_scan.h"
 
@@ -26,20 +25,15 @@ constexpr char kUnfinishedCurrent[] = "000000.dbtmp";
 
 // The name of the only MANIFEST. Nothing if there are others, or if it is damaged or empty.
 std::optional<std::string> OnlyManifest(const fs::path& database) {
-  std::vector<std::string> names;
-  std::error_code error;
-  for (fs::directory_iterator it(database, error), end; !error && it != end; it.increment(error)) {
-    std::string name = it->path().filename();
-    if (name.starts_with(kManifestPrefix)) names.push_back(std::move(name));
-  }
-  if (error || names.size() != 1) return std::nullopt;
+  const auto manifests = ManifestsOf(database);
+  if (!manifests || manifests->size() != 1) return std::nullopt;
   bool has_records = false;
-  const auto damage = ScanWal(database / names.front(), [&](std::string_view) {
+  const auto damage = ScanWal(manifests->front(), [&](std::string_view) {
     has_records = true;
     return Status();
   });
   if (!damage || !damage->empty() || !has_records) return std::nullopt;
-  return std::move(names.front());
+  return manifests->front().filename().string();
 }
 
 rocksdb::IOStatus WriteCurrent(const fs::path& database, const std::string& manifest,
