@@ -1,3 +1,3 @@
 module gneiss/bench/storm_load
 
-go 1.19
+go 1.27.0

@@ -19,7 +19,7 @@ import unittest
 import venv
 from collections.abc import Iterator, Mapping, Sequence
 
-DEPENDENCY_PLUGIN = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1"
+DEPENDENCY_PLUGIN = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0"
 # For JVMs that start often and share a small machine.
 FRUGAL_JVM = ("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
 SKIPPED = 77
@@ -101,22 +101,15 @@ def node_modules(work_dir: str | pathlib.Path, source: pathlib.Path) -> pathlib.
 
 
 def go_program(work_dir: str | pathlib.Path, source: pathlib.Path) -> pathlib.Path:
-    """The program of the module in `source`, compiled. A compiler that is too old for go.mod takes
-    the pins of another *.mod there, if there is one for it."""
+    """The program of the module in `source`, compiled."""
     with locked(work_dir, "go"):
         program = pathlib.Path(work_dir).resolve() / f"go-{_digest(str(source).encode())}"
         environment = {**os.environ, "GOTOOLCHAIN": "local"}  # or it would fetch another compiler
         version = subprocess.check_output(["go", "version"], env=environment, text=True)
-        needs = {pins: _go_version(pins.read_text()) for pins in source.glob("*.mod")}
-        usable = [pins for pins in needs if needs[pins] <= _go_version(version)]
-        if not usable:
-            raise TooOldError("needs Go %d.%d" % min(needs.values()))
-        chosen = max(usable, key=needs.__getitem__)
-        if chosen.name != "go.mod":
-            wanted = "%d.%d" % needs[source / "go.mod"]
-            print(f"\nskipped: the pins of go.mod need Go {wanted}; those of {chosen.name} run")
-        build = ["go", "build", f"-modfile={chosen.name}", "-o", str(program), "."]
-        download("go", build, source, environment)
+        needed = _go_version((source / "go.mod").read_text())
+        if _go_version(version) < needed:
+            raise TooOldError("needs Go %d.%d" % needed)
+        download("go", ["go", "build", "-o", str(program), "."], source, environment)
         return program
 
 

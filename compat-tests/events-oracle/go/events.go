@@ -58,7 +58,7 @@ func appendEvents(w *writer) {
 		}
 		var drafts []*draft
 		for len(drafts) == 0 || w.transactional && w.oneIn(2) {
-			drafts = append(drafts, &draft{key, check.Write{Record: check.Record{Tombstone: w.oneIn(6)}, Expected: expected}})
+			drafts = append(drafts, &draft{key, check.Write{Tombstone: w.oneIn(6), Expected: expected}})
 		}
 		w.write(drafts...)
 		if last := drafts[len(drafts)-1]; last.Outcome == check.Committed && expected != nil {

@@ -63,7 +63,7 @@ if(GNEISS_TESTS)
   set_tests_properties(go_format PROPERTIES FAIL_REGULAR_EXPRESSION "@@")
   add_test(NAME go_vet COMMAND ${go} vet ${sources} WORKING_DIRECTORY ${package})
   gneiss_long_test(go_vet 15)
-  add_test(NAME go_vet_bench COMMAND ${go} vet WORKING_DIRECTORY ${storm_load})
+  add_test(NAME go_vet_bench COMMAND go vet WORKING_DIRECTORY ${storm_load})  # go.mod needs a newer Go
   gneiss_long_test(go_vet_bench 5)
   set_property(TEST go_vet go_vet_bench APPEND PROPERTY LABELS linter)
 endif()
