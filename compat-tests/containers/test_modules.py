@@ -92,7 +92,7 @@ class ModulesTest(ExchangeCase):
         folder = folder_with(
             ["main.go"],
             ["go", "mod", "init", "gneiss/compat"],
-            ["go", "get", "github.com/testcontainers/testcontainers-go/modules/kafka@v0.40.0"],
+            ["go", "get", "github.com/testcontainers/testcontainers-go/modules/kafka@v0.45.0"],
             ["go", "mod", "tidy"],
             ["go", "build", "-o", "start", "."],
         )
@@ -106,7 +106,7 @@ class ModulesTest(ExchangeCase):
 
     def test_node(self) -> None:
         self.need("node", "npm")
-        install = ["npm", "install", "--no-audit", "--no-fund", "@testcontainers/kafka@11.14.0"]
+        install = ["npm", "install", "--no-audit", "--no-fund", "@testcontainers/kafka@12.2.0"]
         folder = folder_with(["start.mjs"], install)
         self.check("node", "start.mjs", image.name(), cwd=folder)
 

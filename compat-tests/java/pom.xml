@@ -16,7 +16,7 @@
     <dependency>
       <groupId>org.junit.platform</groupId>
       <artifactId>junit-platform-console-standalone</artifactId>
-      <version>1.11.4</version>
+      <version>6.1.3</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

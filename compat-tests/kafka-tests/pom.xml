@@ -166,7 +166,7 @@
     </dependency>
     <dependency>
       <groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId>
-      <version>1.81</version>
+      <version>1.87</version>
     </dependency>
     <dependency>
       <groupId>org.hamcrest</groupId><artifactId>hamcrest</artifactId>
@@ -174,11 +174,11 @@
     </dependency>
     <dependency>
       <groupId>org.mockito</groupId><artifactId>mockito-core</artifactId>
-      <version>5.20.0</version>
+      <version>5.25.0</version>
     </dependency>
     <dependency>
       <groupId>org.ow2.asm</groupId><artifactId>asm-commons</artifactId>
-      <version>9.8</version>
+      <version>9.11.1</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId>

@@ -15,7 +15,6 @@ from harness import child, packages
 from trouble import KILLS, Trouble, run_with_broker
 
 HERE = pathlib.Path(__file__).resolve().parent
-VERSION = "4.3.1"  # the last one that has a connector for files
 WORKERS = 2
 CONNECTOR = "org.apache.kafka.connect.file.FileStreamSourceConnector"
 PAUSE_SECONDS = 0.005
@@ -88,9 +87,7 @@ class ConnectTrouble(Trouble):
     _was_overtaken = False
 
     def begin(self) -> list[child.Child]:
-        archives = packages.classpath(
-            os.environ["COMPAT_WORK_DIR"], HERE / "pom.xml", **{"kafka.version": VERSION}
-        )
+        archives = packages.classpath(os.environ["COMPAT_WORK_DIR"], HERE / "pom.xml")
         settings = self.folder / "worker.properties"
         settings.write_text(
             "".join(

@@ -21,11 +21,10 @@
       <artifactId>connect-runtime</artifactId>
       <version>${kafka.version}</version>
     </dependency>
-    <!-- The last one that was published; only workers of the same version run it. -->
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>connect-file</artifactId>
-      <version>4.3.1</version>
+      <version>${kafka.version}</version>
       <exclusions>
         <exclusion>
           <groupId>*</groupId>
