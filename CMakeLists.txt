@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.25...4.4)
 if(PROJECT_NAME STREQUAL "rocksdb" AND "gneiss" IN_LIST PLUGINS)
   include(cmake/GneissAsRocksDbPlugin.cmake)
   return()

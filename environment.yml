@@ -17,7 +17,7 @@ dependencies:
   - lld=19.1.7
   - ninja=1.13.2
   - pkg-config=0.29.2
-  - python=3.11.17
+  - python=3.14.8
   - expat=2.8.5
   - gflags=2.3.1
   - glog=0.7.1
@@ -39,7 +39,7 @@ dependencies:
   - go-nocgo=1.26.3  # cgo works all the same, with our clang; go-cgo would bring GCC
   # group: package
   - maven=3.9.16
-  - openjdk=21.0.10
+  - openjdk=25.0.2
   - patchelf=0.19.2
   # group: test
   - benchmark=1.9.5

@@ -3,6 +3,24 @@
 # install.sh DIR [release]: installs what the gate needs, or what the release check needs. The
 # programs that Debian lacks go to DIR/tools/bin.
 set -euo pipefail
+
+# require VERSION COMMAND...: the first version number that the command prints is at least that.
+require() {
+  local wanted=$1 found
+  found=$("${@:2}" 2>/dev/null | grep -oE '[0-9]+(\.[0-9]+)*' | sed -n 1p) || true
+  printf '%s\n' "$wanted" "$found" | sort -CV && return
+  echo "This needs $2 $wanted or later on the PATH, but found ${found:-none} (docs/CONTRIBUTING.md)." >&2
+  exit 1
+}
+python_version=$(<"$(dirname "$0")/../.python-version")
+python=python$python_version
+"$python" --version >/dev/null || { echo "This needs $python on the PATH." >&2 && exit 1; }
+require 4.4 cmake --version
+require 1.27 go env GOVERSION
+require 25 javac --version
+require 3.10 mvn --batch-mode --version
+require 26 node --version
+
 groups=(build raft package test gate ci)
 if [ "${2:-}" = release ]; then
   command -v micromamba >/dev/null || {
@@ -14,6 +32,7 @@ if [ "${2:-}" = release ]; then
   groups+=(long sanitizers containers recipes)
 fi
 "$(dirname "$0")/../packaging/install_deps.sh" "${groups[@]}"
-# Debian's Python, whatever else is on the PATH: a shim of pyenv adds 0.14 s to each start.
+# The interpreter itself: a shim of pyenv adds 0.14 s to each start.
 mkdir -p "$1/python"
-ln -sf /usr/bin/python3 "$1/python/"
+"$python" -c 'import os, sys; print(os.path.realpath(sys.executable))' |
+  xargs -I{} ln -sf {} "$1/python/python3"

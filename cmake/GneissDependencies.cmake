@@ -1,6 +1,7 @@
 # Everything comes from Debian's packages or from environment.yml; the Makefile installs it. Libraries
 # from elsewhere are found through CMAKE_PREFIX_PATH.
 
+set(Python3_FIND_UNVERSIONED_NAMES FIRST)  # python3 is the one that .python-version selects
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 find_package(Threads REQUIRED)
 link_libraries(pthread ${CMAKE_DL_LIBS})  # part of the C library only since glibc 2.34

@@ -30,11 +30,7 @@ jobs:
         with: {fetch-depth: 0}  # clang-tidy compares with an earlier commit
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - if: matrix.command == '.ci/run'
-        uses: actions/setup-go@v5
-        with: {go-version: stable, cache: false}
-      - if: matrix.command == '.ci/run'
-        uses: actions/setup-node@v4
-        with: {node-version: 20}
+        uses: ./.github/actions/toolchain
       - run: ${{ matrix.command }}
       - if: always()  # the machine is discarded, and with it what a retry has left
         uses: actions/upload-artifact@v4

@@ -34,11 +34,7 @@ jobs:
       - uses: actions/checkout@v4
         with: {fetch-depth: 0}  # it builds the last release
       - run: git config --global --add safe.directory '*'
-      - uses: mamba-org/setup-micromamba@v2
-      - uses: actions/setup-go@v5
-        with: {go-version: stable, cache: false}
-      - uses: actions/setup-node@v4
-        with: {node-version: 20}
+      - uses: ./.github/actions/toolchain
       - run: make release-check CANDIDATE=HEAD MINUTES=330 'STEPS=${{ matrix.steps }}'
       - if: always()
         uses: actions/upload-artifact@v4
