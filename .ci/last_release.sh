@@ -8,12 +8,18 @@ task=$1 commit=$2 old=$(realpath -m "$3")
 cd "$(dirname "$0")/.."
 new=$PWD
 
+# The release's suites were written for Debian 12's Python and Java.
+JAVA_HOME=/usr/lib/jvm/java-17-openjdk-$(dpkg --print-architecture)
+mkdir -p "$old-python"
+ln -sf /usr/bin/python3 "$old-python/"
+export JAVA_HOME PATH=$old-python:$JAVA_HOME/bin:$PATH
+
 build() {
   [ -d "$old" ] || git clone --quiet --no-checkout . "$old"
   cd "$old"
   git fetch --quiet "$new" HEAD
   git checkout --quiet --force --detach "$commit"
-  cmake --preset release -DGNEISS_TESTS=ON -DGNEISS_OPTIMIZE_ALL=OFF
+  cmake --preset release -DGNEISS_TESTS=ON -DGNEISS_OPTIMIZE_ALL=OFF -DPython3_EXECUTABLE=/usr/bin/python3
   cmake --build build -j "$(cmake/jobs.sh)" --target gneiss gneiss_raft \
     compat_librdkafka compat_group_member compat_faulty_disk
 }

@@ -9,7 +9,7 @@
 set -euo pipefail
 
 boost='libboost-url1.83-dev|libboost-url1.81-dev|libboost-url1.88-dev|libboost-url1.90-dev'  # and its headers
-jdk='openjdk-25-jdk-headless|openjdk-21-jdk-headless|openjdk-17-jdk-headless'
+jdk='openjdk-21-jdk-headless|openjdk-17-jdk-headless'
 build=(
   ca-certificates ccache cmake git "$boost"
   'libcurl4-openssl-dev|libcurl4-gnutls-dev' libexpat1-dev libkrb5-dev

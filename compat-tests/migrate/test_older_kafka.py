@@ -50,13 +50,14 @@ APP = {
 
 class OlderKafkaCase(unittest.TestCase):
     version: str
+    jvm = "java"
 
     def setUp(self) -> None:
         work = os.environ["COMPAT_WORK_DIR"]
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir=work)))
         with mock.patch.dict(os.environ, COMPAT_KAFKA_VERSION=self.version):
             archives = java_programs.kafka_options(work)
-        self.java = ["java", *nodes.BROKER_JVM, "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"]
+        self.java = [self.jvm, *nodes.BROKER_JVM, "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"]
         self.java += archives
         self.program = shlex.split(os.environ["COMPAT_BROKER"])[0]
         self.page = Page(self.folder, {"127.0.0.1:8080": f"{HOST}:0"}, DOCS / "migrate.md")
@@ -250,6 +251,7 @@ class ReassignmentTest(OlderKafkaCase):
 
 class MirrorTest(OlderKafkaCase):
     version = "2.8.2"
+    jvm = java_programs.older_java()
 
     def test_a_secured_broker_with_zookeeper(self) -> None:
         keeper, kafka, ours = (self.place(node) for node in (0, 1, 11))
