@@ -177,6 +177,10 @@
       <version>5.25.0</version>
     </dependency>
     <dependency>
+      <groupId>org.objenesis</groupId><artifactId>objenesis</artifactId>
+      <version>3.7</version>
+    </dependency>
+    <dependency>
       <groupId>org.ow2.asm</groupId><artifactId>asm-commons</artifactId>
       <version>9.11.1</version>
     </dependency>

@@ -36,7 +36,7 @@ function edits(a, b) {
     return j === to.length || common(i + 1, j) >= common(i, j + 1) ? "del" : "ins";
   };
   const tags = Array(head).fill("span");
-  for (let i = 0, j = 0; i < from.length || j < to.length; ) {
+  for (let i = 0, j = 0; i < from.length || j < to.length;) {
     tags.push(tagAt(i, j));
     if (tags.at(-1) !== "ins") i++;
     if (tags.at(-1) !== "del") j++;
