@@ -8,11 +8,13 @@ task=$1 commit=$2 old=$(realpath -m "$3")
 cd "$(dirname "$0")/.."
 new=$PWD
 
-# The release's suites were written for Debian 12's Python and Java.
+# The release's suites were written for Debian 12's Python, Java and GCC.
+debian=$old-toolchain
 JAVA_HOME=/usr/lib/jvm/java-17-openjdk-$(dpkg --print-architecture)
-mkdir -p "$old-python"
-ln -sf /usr/bin/python3 "$old-python/"
-export JAVA_HOME PATH=$old-python:$JAVA_HOME/bin:$PATH
+mkdir -p "$debian"
+ln -sf /usr/bin/{python3,gcc,g++} "$debian/"
+ln -sf "$(dpkg -L libstdc++6 | grep -E '/libstdc\+\+\.so\.6\.[0-9.]+$')" "$debian/libstdc++.so.6"
+export JAVA_HOME PATH=$debian:$JAVA_HOME/bin:$PATH LD_LIBRARY_PATH=$debian
 
 build() {
   [ -d "$old" ] || git clone --quiet --no-checkout . "$old"
