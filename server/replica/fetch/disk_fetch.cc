@@ -52,8 +52,9 @@ asio::awaitable<void> FinishFromDisks(RequestContext& ctx, FetchPass& pass) {
     terms.bytes_max = pass.bytes_left();
     bool is_read = reads->Start(pass.Missing(), terms);
     const auto wakeup = std::make_shared<RequestWakeup>();
-    if (reads->WatchAwaited(wakeup->Notifier()) && !co_await wakeup->Wait(ctx, deadline))
-      is_read = false;
+    // GCC 16.2 crashes on a temporary with a destructor to the left of "&& co_await".
+    const bool is_pending = reads->WatchAwaited(wakeup->Notifier());
+    if (is_pending && !co_await wakeup->Wait(ctx, deadline)) is_read = false;
     if (reads->was_dropped()) throw WorkDropped();
     if (!is_read || Clock::System().Now() >= deadline) {
       reads->StopAwaiting();
