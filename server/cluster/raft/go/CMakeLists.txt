@@ -63,7 +63,11 @@ if(GNEISS_TESTS)
   set_tests_properties(go_format PROPERTIES FAIL_REGULAR_EXPRESSION "@@")
   add_test(NAME go_vet COMMAND ${go} vet ${sources} WORKING_DIRECTORY ${package})
   gneiss_long_test(go_vet 15)
-  add_test(NAME go_vet_bench COMMAND go vet WORKING_DIRECTORY ${storm_load})  # go.mod needs a newer Go
+  # Its go.mod needs a newer Go than Debian's.
+  add_test(NAME go_vet_bench WORKING_DIRECTORY ${storm_load}
+    COMMAND env GOTOOLCHAIN=local sh -c
+            "go list -m || { echo 'skipped: needs Go 1.27'; exit 77; }; exec go vet")
+  set_tests_properties(go_vet_bench PROPERTIES SKIP_RETURN_CODE 77)
   gneiss_long_test(go_vet_bench 5)
   set_property(TEST go_vet go_vet_bench APPEND PROPERTY LABELS linter)
 endif()
