@@ -4,7 +4,7 @@ if(PROJECT_NAME STREQUAL "rocksdb" AND "gneiss" IN_LIST PLUGINS)
   return()
 endif()
 include(cmake/GneissDefaults.cmake)
-project(gneiss VERSION 0.6.0 LANGUAGES C CXX)
+project(gneiss VERSION 0.7.0 LANGUAGES C CXX)
 
 set(oldest_Clang 19)
 set(oldest_GNU 14)

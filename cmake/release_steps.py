@@ -5,7 +5,7 @@ import dataclasses
 import re
 from collections.abc import Iterator
 
-LAST_RELEASE = "fbe3659e"
+LAST_RELEASE = "2840264f"
 TRIXIE = ".ci/in_debian.sh trixie"
 ROOTLESS = f"ROOTLESS=1 {TRIXIE}"
 IN_CONDA = "PATH=$PWD/build-conda/bin:$PWD/build-portable/rocksdb-tools:$PATH"
@@ -27,7 +27,7 @@ BUILDS = [
     Step("tests", 15, "make build-test-long"),
     Step("asan", 20, "make build-asan"),
     Step("tsan", 20, "make build-tsan"),
-    Step("last-release", 10, f".ci/last_release.sh build {LAST_RELEASE} ../old"),
+    Step("last-release", 10, f".ci/last_release.sh {LAST_RELEASE} ../old"),
     Step("trixie-programs", 15, f"{TRIXIE} make build-broker"),
     Step("trixie-tests", 15, f"{TRIXIE} make build-test"),
     Step("rootless-programs", 15, f"{ROOTLESS} make build-broker"),
@@ -52,7 +52,7 @@ WITH_PORTABLE = (*OPTIMIZED, "portable", "portable-tests")
 # The entries of `make test-long`. Each belongs to the first group that matches its name.
 GROUPS = {
     "cluster": "compat_cluster.*",
-    "containers": "compat_(containers|helm|interface|test_packages).*",
+    "containers": "compat_(containers|helm|test_packages).*",
     "migration": "compat_(upstream|migrate|security|manual).*",
     "kafka": "compat_(differential|kafka_tests|controller).*",
     "others": ".*",
@@ -74,12 +74,13 @@ def step_of(entry: str) -> str:
     return next(f"long-{name}" for name, regex in GROUPS.items() if re.fullmatch(regex, entry))
 
 
-def _groups(prefix: str, command: str, needs: tuple[str, ...]) -> Iterator[Step]:
+def _long_groups() -> Iterator[Step]:
     earlier: list[str] = []
     for name, regex in GROUPS.items():
         selection = f"-R '^{regex}$'" + (f" -E '{'|'.join(earlier)}'" if earlier else "")
         wrapper = PODMAN if name == "containers" else ""
-        yield Step(f"{prefix}-{name}", 20, f"{wrapper}{command} {LONG_JOBS} {selection}", needs)
+        command = f"{wrapper}{RUN_TESTS} --test-dir build -L long {LONG_JOBS} {selection}"
+        yield Step(f"long-{name}", 20, command, OPTIMIZED)
         earlier.append(f"^{regex}$")
 
 
@@ -114,10 +115,7 @@ def _both_commands(system: str) -> str:
 
 STEPS = [
     *_parts(4, Step("test", 8, "make test RETRIES=0", OPTIMIZED)),
-    *_groups("long", f"{RUN_TESTS} --test-dir build -L long", OPTIMIZED),
-    *_groups(
-        "last-release", f".ci/last_release.sh suites {LAST_RELEASE} ../old", WITH_LAST_RELEASE
-    ),
+    *_long_groups(),
     Step(
         "upgrade",
         5,

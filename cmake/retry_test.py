@@ -143,26 +143,6 @@ class RetryTest(CheckoutCase):
     def test_retries_can_be_turned_off(self) -> None:
         self.run_entries({"a": "false"}, "--retries=0", passes=False)
 
-    def test_only_expected_cases_may_fail(self) -> None:
-        self.write("expected", "a: suite.Test.test_0\n")
-        options = ["--retries=0", "--expected=expected"]
-        output = self.run_entries({"a": TIMEOUT}, *options, passes=True)
-        self.assertIn("excused: a: suite.Test.test_0 fails", output)
-        for other in ("behind_a_timeout", "broker_crash"):
-            self.run_entries({"a": NEVER_RETRIED[other]}, *options, passes=False)
-
-    def test_a_case_of_a_matrix_is_expected_with_its_error(self) -> None:
-        def case(name: str, error: str) -> str:
-            return f"FAILED {name} in /dir\nTraceback (most recent call last):\n  File\n{error}\n"
-
-        self.write("expected", "a: wal/*: OSError: 503\n")
-        options = ["--retries=0", "--expected=expected"]
-        known = case("wal/bit", "OSError: 503")
-        output = self.run_entries({"a": prints(known)}, *options, passes=True)
-        self.assertIn("excused: a: wal/bit: OSError: 503 fails", output)
-        for other in (case("sst/bit", "OSError: 503"), case("wal/cut", "lost"), "FAILED at last"):
-            self.run_entries({"a": prints(known + other)}, *options, passes=False)
-
     def test_a_line_outlives_the_clone_that_found_it(self) -> None:
         self.run_entries({"a": "false"}, passes=True)
         lines = self.flaky_lines()

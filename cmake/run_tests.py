@@ -8,7 +8,6 @@ errors are lines that begin with `excused: `. REPORT gets each entry's time and 
 
     --only='REGEX REGEX'  selects entries by name, and fails if a regex matches none
     --retries=N           retries up to N failed entries once, alone, if retry_policy.py allows it
-    --expected=FILE       patterns for "ENTRY: CASE" of the cases that may fail, short of a crash
 
 CI sets GNEISS_ALLOWED_SKIPS to a file of patterns. Then a skipped entry fails the run, and so does
 a skipped case whose line matches none of them. Runs that name the same file in GNEISS_RETRIED share
@@ -36,7 +35,6 @@ GOOGLETEST_SKIP = re.compile(
     r"^\S+: Skipped\n(.*)\n(?:.*\n)*?\[  SKIPPED \] (\S+).* \(\d+ ms\)$", re.MULTILINE
 )
 FAILURE = re.compile(r"^(\S+: Failure$|F\d+ |FAIL: |ERROR: |.*Sanitizer: )", re.MULTILINE)
-MATRIX_FAILURE = re.compile(r"^FAILED (\S+) in .*\nTraceback .*\n(?: .*\n)*(.*)", re.MULTILINE)
 EXCERPT_CHARACTERS = 2000
 
 
@@ -77,25 +75,6 @@ def unmatched(entries: Sequence[Entry], regexes: list[str]) -> Iterator[str]:
             yield f"failed: no entry matches {regex}"
 
 
-def failed_cases(output: str) -> list[str]:
-    """A case of the damage matrix is named with its error. A failure without a name is ""."""
-    cases = {f"{case}: {error}" for case, error in MATRIX_FAILURE.findall(output)}
-    rest = MATRIX_FAILURE.sub("", output)
-    if not cases or retry_policy.FAILURE.search(rest):
-        cases |= {failure.case for failure in retry_policy.failures(rest)}
-    return sorted(cases)
-
-
-def excuse_expected(entry: Entry, expected: pathlib.Path) -> Entry:
-    if not entry.failure or retry_policy.crash(entry):
-        return entry
-    cases = failed_cases(entry.output)
-    if not all(case and is_listed(f"{entry.name}: {case}", expected) for case in cases):
-        return entry
-    excuses = "".join(f"\nexcused: {case} fails, as {expected.name} expects" for case in cases)
-    return Entry(entry.name, entry.output + excuses)
-
-
 def record_flaky(first: Entry, test_dir: pathlib.Path) -> str:
     """Keeps the output, and the logs in the suite's folders that it names. Returns the report."""
     name = f"{first.name}@{flaky_list.timestamp()}"
@@ -122,14 +101,12 @@ class Run:
         self._problems: list[str] = []  # other than failed entries
         self._flaky: list[str] = []
 
-    def start(self, arguments: list[str], only: list[str], expected: pathlib.Path | None) -> None:
+    def start(self, arguments: list[str], only: list[str]) -> None:
         selection = ["-R", f"^({'|'.join(only)})$"] if only else []
         code, self._entries = self._ctest(self._report, [*arguments, *selection])
         if code != 0 and not self._failed():
             self._problems.append(f"failed: ctest exited with {code}")
         self._problems += unmatched(self._entries, only)
-        if expected:
-            self._entries = [excuse_expected(entry, expected) for entry in self._entries]
 
     def retry(self, entries_max: int) -> None:
         """Nothing is retried in a run that would fail anyway."""
@@ -189,11 +166,10 @@ def main() -> int:
     parser.add_argument("--test-dir", type=pathlib.Path, required=True)
     parser.add_argument("--only", type=str.split, default=[])
     parser.add_argument("--retries", type=int, default=0)
-    parser.add_argument("--expected", type=pathlib.Path)
     flags, others = parser.parse_known_args(sys.argv[2:])
     with tempfile.TemporaryDirectory() as run_dir:
         run = Run(pathlib.Path(sys.argv[1]).resolve(), flags.test_dir, run_dir)
-        run.start(others, flags.only, flags.expected)
+        run.start(others, flags.only)
         run.retry(flags.retries)
     return 0 if run.finish() else 1
 
