@@ -155,20 +155,6 @@ class FormatsTest(ConsoleCase):
             self.assert_key(self.last()["key"]["data"], offsets)
         self.assertEqual(self.last("format=hex")["value"]["data"], "0000000001020407c688c002")
 
-    def test_logical_types_can_be_turned_off(self) -> None:
-        self.start(ALL_CHANGES | REGISTRY | {"console.avro.logical.types": "false"})
-        self.api("/topics", {"name": "t", "configs": {"gneiss.key.index": True}})
-        decimal = {"type": "bytes", "logicalType": "decimal", "precision": 9, "scale": 2}
-        time = {"type": "long", "logicalType": "timestamp-millis"}
-        schema = avro({"name": "sum", "type": decimal}, {"name": "at", "type": time})
-        for subject in ("t-key", "t-value"):
-            self.register(subject, schema)
-        text = '{"sum":"12","at":1700000000000}'
-        self.put(typed(text), typed(text))
-        self.assertEqual([self.last()[part]["data"] for part in ("key", "value")], [text, text])
-        self.assertEqual(self.found(contains="1700000", where="at = 1700000000000"), [0])
-        self.assert_key(text, [0])
-
     def test_text_and_json(self) -> None:
         for value, kind in (
             ("\x1b[31mERROR\x1b[0m disk\a", "text"),

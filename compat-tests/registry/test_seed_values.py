@@ -83,33 +83,6 @@ class SeedValuesTest(RecordsCase):
         self.assertEqual(payload, b"\2\6LK@\nK@0123456789abcdefabcdefghijkl")
         self.assertIn("stored as bytes", self.broker.log_tail())
 
-    def test_the_format_of_0_3_0(self) -> None:
-        schemas = [
-            {"subject": "a-value", "schema": record_of(MONEY, ["int", "string"], ["float", "int"])},
-            {"subject": "j-value", "type": "JSON", "schema": {"items": {"type": "string"}}},
-        ]
-        cases = [
-            ("t", "{dial: +49, colour: 0xFF8800}", b'{"dial":"+49","colour":"0xFF8800"}'),
-            ("a", '{f0: "12", f1: +5, f2: 16777217}', framed(1, b"\x0412\2\4+5\0\0\0\x80K")),
-            ("j", "[1.10, .5]", framed(2, b'[1.10,".5"]')),
-            ("j", "True", framed(2, b'"True"')),
-        ]
-        records = "".join(f"\n---\ntopic: {topic}\nvalue: {value}" for topic, value, _ in cases)
-        seed = self.seed(f"schemas: {json.dumps(schemas)}{records}")
-        self.start_registry({"gneiss.seed.format": "0.3"}, seed)
-        stored = [value for topic in "taj" for value in self.stored(topic)]
-        self.assertEqual(stored, [value for _, _, value in cases])
-        with self.assertRaisesRegex(RuntimeError, r"gneiss.seed.format=0\.2.*0\.3\|0\.4"):
-            self.start_registry({"gneiss.seed.format": "0.2"}, seed)
-
-    def test_an_export_without_logical_types_seeds_the_same_bytes(self) -> None:
-        schema = json.dumps(record_of(MONEY, logical("int", "date")))
-        payload = self.seeded("AVRO", schema, "{f0: 125.94, f1: 2026-01-31}")
-        exported = self.tool("export --schemas --plain-avro --format jsonl")
-        self.assertIn(json.dumps('{"f0":"12","f1":20484}'), exported)
-        self.start_registry({}, self.seed(exported))
-        self.assertEqual(self.stored("t"), [framed(1, payload)])
-
     def test_protobuf(self) -> None:
         schema = """syntax = "proto3"; import "google/protobuf/timestamp.proto";
             message M { repeated string s = 1; int32 i = 2; google.protobuf.Timestamp t = 3; }"""

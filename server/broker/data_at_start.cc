@@ -14,8 +14,6 @@
 #include "engine/stores/directory_repair.h"
 #include "protocol/base/utc_text.h"
 #include "server/config/log_dirs.h"
-#include "server/config/properties.h"
-#include "server/config/seed_format_key.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/broker.h"
@@ -69,10 +67,8 @@ Result<std::unique_ptr<seed::Seeder>> PrepareSeed(const seed::SeedOptions& optio
                                                   const BrokerConfig& config,
                                                   const engine::FoundData& found) {
   if (options.path.empty()) return nullptr;
-  const bool is_v03 = Properties(config.static_values).Find(kSeedFormatKey) == "0.3";
-  const auto format = is_v03 ? seed::SeedFormat::kV03 : seed::SeedFormat::kV04;
   if (found.is_new || options.is_on_copy)
-    return seed::Seeder::Prepare(options, format, AllDataDirectories(config));
+    return seed::Seeder::Prepare(options, AllDataDirectories(config));
   LOG(WARNING) << "seed: not applied, because the data directory is not new seed="
                << options.path.string();
   return nullptr;

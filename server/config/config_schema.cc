@@ -19,7 +19,6 @@
 #include "server/config/proxy_protocol_keys.h"
 #include "server/config/registry_keys.h"
 #include "server/config/remote_keys.h"
-#include "server/config/seed_format_key.h"
 #include "server/config/share_keys.h"
 #include "server/config/storage_keys.h"
 #include "server/metadata/metadata_recovery.h"
@@ -293,7 +292,6 @@ ConfigKey BrokerKeyOf(std::string_view name) {
   if (name == kSkipLostRecordsKey)
     return {.name = name, .type = ConfigType::kBoolean, .dynamic = false};
   if (name == kLogFormatKey.name) return kLogFormatKey;
-  if (name == kSeedFormatKey) return kSeedFormat;
   if (name == kProxyProtocolListenersKey || name == kProxyProtocolTrustedKey)
     return {.name = name, .type = ConfigType::kList, .dynamic = false};
   if (name == kCoordinatorMemoryKey) {

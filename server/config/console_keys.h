@@ -8,7 +8,6 @@ namespace gneiss::server {
 inline constexpr char kConsoleAccessKey[] = "console.access";
 inline constexpr char kHistoryAnonymousKey[] = "gneiss.history.anonymous.enable";
 inline constexpr char kConsoleAllowKey[] = "console.allow";
-inline constexpr char kConsoleLogicalTypesKey[] = "console.avro.logical.types";
 
 inline constexpr ConfigKey kConsoleKeys[] = {
     {kConsoleAccessKey, ConfigType::kString, "loopback", "off|loopback|container|login", !kDynamic,
@@ -17,8 +16,6 @@ inline constexpr ConfigKey kConsoleKeys[] = {
      "create-topic|produce|reset-offsets|register-schema|alter-configs|delete-records|"
      "delete-topic|delete-group",
      !kDynamic, "", "What the web console may change; empty: it is read-only"},
-    {kConsoleLogicalTypesKey, ConfigType::kBoolean, "true", "", !kDynamic, "",
-     "Whether the console and its API convert Avro's logical types"},
     {kHistoryAnonymousKey, ConfigType::kBoolean, "false", "", !kDynamic, "",
      "Whether any host may read a key's history over HTTP without a login, as User:ANONYMOUS"},
 };

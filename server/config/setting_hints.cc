@@ -14,7 +14,6 @@
 #include "server/config/disk_keys.h"
 #include "server/config/log_format_key.h"
 #include "server/config/process_roles.h"
-#include "server/config/seed_format_key.h"
 #include "server/config/share_keys.h"
 
 namespace gneiss::server {
@@ -30,7 +29,6 @@ constexpr std::string_view kUnlistedKeys[] = {
     kConsoleAllowKey,       kQuorumEnableKey,
     kStallTimeoutKey,       kScanRateKey,
     kScanIntervalKey,       kLogFormatKey.name,
-    kSeedFormatKey,         kConsoleLogicalTypesKey,
     kSkipLostRecordsKey,    kCoordinatorMemoryKey,
     kHistoryAnonymousKey,   kIdleFlushKey};
 

@@ -90,19 +90,16 @@ void AddAlternatives(registry::Json& value, std::string_view& spellings) {
 // Text can stand for a JSON string or for a JSON document; the likelier one is tried first.
 Result<std::string> SerializeText(const registry::Schema& schema, std::int32_t id,
                                   const std::string& text, const Serialization& how,
-                                  SeedFormat format, registry::PayloadOptions options) {
-  const bool is_v03 = format == SeedFormat::kV03;
-  options.is_plain_avro = is_v03;
+                                  const registry::PayloadOptions& options) {
   const auto serialize = [&](const std::string& json) -> Result<std::string> {
     GNEISS_ASSIGN_OR_RETURN(registry::Json value, registry::ParseJson(json));
     std::string_view spellings = how.spellings;
-    if (!is_v03) AddAlternatives(value, spellings);
+    AddAlternatives(value, spellings);
     return registry::SerializeValue(schema, id, value, options);
   };
   if (how.form == Serialization::Form::kCollection) return serialize(text);
   const std::string_view trimmed = TrimWhitespace(text);
-  const bool is_unquoted =
-      how.form == Serialization::Form::kUnquoted && (!is_v03 || registry::ParseJson(text));
+  const bool is_unquoted = how.form == Serialization::Form::kUnquoted;
   const bool is_document = is_unquoted || trimmed.starts_with('{') || trimmed.starts_with('[');
   const std::string document = is_unquoted ? UnquotedToJson(text) : text;
   const Result<std::string> first = serialize(is_document ? document : DoubleQuoted(text));
@@ -129,7 +126,6 @@ class RecordSerializer {
   RecordSerializer(const Seed& seed, server::SchemaRegistry* schemas,
                    const std::string& schemas_topic)
       : schemas_(schemas),
-        format_(seed.format),
         has_registry_records_(std::ranges::count(seed.records, schemas_topic, &Record::topic) > 0),
         is_current_export_(IsCurrentExport(seed, schemas_topic)) {
     for (const Schema& schema : seed.schemas) subjects_.insert(schema.subject);
@@ -151,7 +147,7 @@ class RecordSerializer {
     const registry::Entry& entry = *chosen->entry;
     const auto serialize = [&](registry::PayloadOptions options) {
       options.message = choice.message;
-      return SerializeText(*chosen->schema, entry.id, *bytes, how, format_, options);
+      return SerializeText(*chosen->schema, entry.id, *bytes, how, options);
     };
     const auto warn = [&](std::string_view problem) {
       LOG_BURST(WARNING, "seed") << ": " << record.source.Refuse(field, problem).error().detail;
@@ -166,10 +162,7 @@ class RecordSerializer {
     if (!serialized && !is_old_export) {
       const std::string problem = serialized.error().detail;
       serialized = serialize({.text_may_be_bytes = true});
-      if (serialized)
-        warn(problem +
-             "; its characters are stored as bytes, as in Avro's JSON. Quoted numbers are not: for "
-             "a seed of 0.3.0, set gneiss.seed.format=0.3");
+      if (serialized) warn(problem + "; its characters are stored as bytes, as in Avro's JSON");
     }
     if (!serialized) {
       return record.source.Refuse(field, "does not match version " + std::to_string(entry.version) +
@@ -213,7 +206,6 @@ class RecordSerializer {
   }
 
   server::SchemaRegistry* schemas_;  // null: off
-  const SeedFormat format_;
   const bool has_registry_records_;
   const bool is_current_export_;
   std::set<std::string> subjects_;

@@ -45,10 +45,10 @@ std::size_t MoveSchemasTopicFirst(Seed& seed, const std::string& name) {
 
 }  // namespace
 
-Result<std::unique_ptr<Seeder>> Seeder::Prepare(const SeedOptions& options, SeedFormat format,
+Result<std::unique_ptr<Seeder>> Seeder::Prepare(const SeedOptions& options,
                                                 const Directories& directories) {
   auto seeder = std::make_unique<Seeder>();
-  GNEISS_ASSIGN_OR_RETURN(seeder->seed_, ReadSeed(options.path, format));
+  GNEISS_ASSIGN_OR_RETURN(seeder->seed_, ReadSeed(options.path));
   for (const std::string& warning : seeder->seed_.warnings)
     LOG_BURST(WARNING, "seed") << ": " << warning;
   if (!options.is_on_copy) {

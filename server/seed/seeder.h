@@ -26,7 +26,7 @@ struct SeedOptions {
 class Seeder {
  public:
   // Before the engine opens. REQUIRES: `directories` are new, or a throw-away copy.
-  static Result<std::unique_ptr<Seeder>> Prepare(const SeedOptions& options, SeedFormat format,
+  static Result<std::unique_ptr<Seeder>> Prepare(const SeedOptions& options,
                                                  const Directories& directories);
 
   // Once the coordinators run, and before clients are accepted.

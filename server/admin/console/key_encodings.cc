@@ -35,15 +35,14 @@ std::string WithSpacesAfterSeparators(std::string_view json) {
   return spaced;
 }
 
-std::vector<std::string> KeyPayloads(const ConsoleRequest& request, const registry::Schema& schema,
+std::vector<std::string> KeyPayloads(const registry::Schema& schema,
                                      const std::vector<std::string>& texts,
                                      std::string_view message) {
   std::vector<std::string> payloads;
   for (const std::string& text : texts) {
     const Result<registry::Json> value = registry::ParseJson(text);
     if (!value) continue;
-    const Result<std::string> payload = schema.ValueToPayload(
-        *value, {.message = message, .is_plain_avro = UsesPlainAvro(request)});
+    const Result<std::string> payload = schema.ValueToPayload(*value, {.message = message});
     if (!payload) continue;
     payloads.push_back(*payload);
     if (schema.type() == registry::SchemaType::kJson)
@@ -151,7 +150,7 @@ void KeyEncodings::AddLike(const TopicImage& topic, const records::RecordView& r
   const registry::SerializedData data = *registry::ReadSchemaId(record, registry::RecordPart::kKey);
   const registry::Schema& schema = *key.parsed_schema;
   const std::string message = schema.RecordName(data.Payload());
-  if (std::ranges::count(KeyPayloads(*request_, schema, {*key.text}, message), data.Payload()) == 0)
+  if (std::ranges::count(KeyPayloads(schema, {*key.text}, message), data.Payload()) == 0)
     is_complete_ = false;
   const std::string_view stored = *record.key;
   const bool is_id_in_header = data.body.size() == stored.size();
@@ -180,7 +179,7 @@ std::vector<std::string> KeyEncodings::PayloadsFor(const registry::Schema& schem
   if (schema.type() == registry::SchemaType::kJson &&
       std::ranges::any_of(forms_.decoded.back(), may_be_escaped))
     is_complete_ = false;
-  return KeyPayloads(*request_, schema, forms_.decoded, message);
+  return KeyPayloads(schema, forms_.decoded, message);
 }
 
 }  // namespace gneiss::server::console

@@ -8,8 +8,6 @@
 #include "protocol/messages/coordinator_json.h"
 #include "protocol/wire/reader.h"
 #include "server/admin/console/schema_routes.h"
-#include "server/config/console_keys.h"
-#include "server/config/properties.h"
 #include "server/registry/serde/schema_id.h"
 #include "server/registry/service/schema_registry.h"
 #include "server/registry/store/parsing.h"
@@ -77,8 +75,7 @@ class TopicDecoder {
     DecodedField field{.schema = SchemaVersionJson(*found.entry)};
     if (found.schema) {
       field.parsed_schema = *found.schema;
-      field.text = is_plain_avro_ ? field.parsed_schema->PayloadToPlainJson(data->Payload())
-                                  : field.parsed_schema->PayloadToJson(data->Payload());
+      field.text = field.parsed_schema->PayloadToJson(data->Payload());
     } else {
       field.text = Fail(Errc::kInvalidArgument, found.schema.error().message);
     }
@@ -125,7 +122,6 @@ class TopicDecoder {
   }
 
   const ConsoleRequest& request_;
-  bool is_plain_avro_ = UsesPlainAvro(request_);
   std::string topic_;
   RenderOptions options_;
   TimePoint deadline_;
@@ -134,11 +130,6 @@ class TopicDecoder {
 };
 
 }  // namespace
-
-bool UsesPlainAvro(const ConsoleRequest& request) {
-  const Properties settings(request.broker.config().static_values);
-  return !ConfigBoolean(settings.Text(kConsoleLogicalTypesKey, "true"));
-}
 
 RecordDecoder MakeRecordDecoder(const ConsoleRequest& request, const std::string& topic,
                                 const RenderOptions& options) {

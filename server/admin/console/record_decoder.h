@@ -8,9 +8,6 @@
 
 namespace gneiss::server::console {
 
-// Whether console.avro.logical.types is false.
-bool UsesPlainAvro(const ConsoleRequest& request);
-
 // Decodes fixed-width formats, the coordinators' records, and data with a schema that the caller
 // may describe. Empty if none of them applies. `request` outlives it.
 RecordDecoder MakeRecordDecoder(const ConsoleRequest& request, const std::string& topic,

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "server/admin/console/json_api.h"
-#include "server/admin/console/record_decoder.h"
 #include "server/admin/console/schema_routes.h"
 #include "server/base/text.h"
 #include "server/registry/schema/json.h"
@@ -77,9 +76,8 @@ Result<std::string> EncodeWithSchema(const ConsoleRequest& request, const std::s
       ChooseSchema(request, subject.value_or(topic + "-" + name),
                    static_cast<std::int32_t>(version.value_or(registry::kLatestVersion))));
   const registry::Entry& entry = *chosen.entry;
-  auto bytes = SerializeTypedText(
-      *chosen.schema, entry.id, field["data"].get_string(),
-      {.message = message.value_or(""), .is_plain_avro = UsesPlainAvro(request)});
+  auto bytes = SerializeTypedText(*chosen.schema, entry.id, field["data"].get_string(),
+                                  {.message = message.value_or("")});
   if (bytes) return bytes;
   return Fail(Errc::kInvalidArgument, name + " does not match version " +
                                           std::to_string(entry.version) + " of " + entry.subject +

@@ -42,11 +42,7 @@ class AvroSchema final : public Schema {
   }
 
   Result<std::string> PayloadToJson(std::string_view payload) const override {
-    return avro::DecodePayload(root(), payload, avro::LogicalTypes::kConvert);
-  }
-
-  Result<std::string> PayloadToPlainJson(std::string_view payload) const override {
-    return avro::DecodePayload(root(), payload, avro::LogicalTypes::kIgnore);
+    return avro::DecodePayload(root(), payload);
   }
 
   Result<std::string> ValueToPayload(const Json& value,

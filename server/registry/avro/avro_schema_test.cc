@@ -227,8 +227,6 @@ TEST(AvroPayloadTest, LogicalTypesConvertBothWays) {
   for (const auto& [schema, json, payload] : cases) {
     EXPECT_EQ(Encode(schema, json), payload) << json;
     EXPECT_EQ(Decode(schema, payload), J(json));
-    const Json plain = ParseJson(TextOf(Parse(schema)->PayloadToPlainJson(payload))).value();
-    EXPECT_EQ(TextOf(Parse(schema)->ValueToPayload(plain, {.is_plain_avro = true})), payload);
   }
 }
 

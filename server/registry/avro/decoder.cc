@@ -17,8 +17,7 @@ namespace {
 // Keeps the first problem. After it, reads return zeros and nothing more is decoded.
 class Decoder {
  public:
-  Decoder(std::string_view payload, LogicalTypes logical_types)
-      : rest_(payload), converts_(logical_types == LogicalTypes::kConvert) {}
+  explicit Decoder(std::string_view payload) : rest_(payload) {}
 
   Result<std::string> Run(const Type& type) {
     if (type.kind == Kind::kBytes) {
@@ -77,7 +76,7 @@ class Decoder {
   }
 
   void AppendBytes(const Type& type, std::string_view bytes) {
-    if (type.logical && converts_) {
+    if (type.logical) {
       budget_.Spend(LogicalBytesSteps(bytes.size()));
       if (Ok()) AppendJson(LogicalBytesToJson(*type.logical, bytes), out_);
       return;
@@ -138,8 +137,7 @@ class Decoder {
     const std::int64_t value = ReadLong();
     if (type.kind == Kind::kInt && !std::in_range<std::int32_t>(value))
       return Reject("has an int out of range");
-    if (type.logical && converts_)
-      return AppendJson(LogicalIntegerToJson(*type.logical, value), out_);
+    if (type.logical) return AppendJson(LogicalIntegerToJson(*type.logical, value), out_);
     out_ += std::to_string(value);
   }
 
@@ -196,7 +194,6 @@ class Decoder {
   }
 
   std::string_view rest_;
-  const bool converts_;
   std::string_view problem_;
   WorkBudget budget_;
   std::string out_;
@@ -204,9 +201,8 @@ class Decoder {
 
 }  // namespace
 
-Result<std::string> DecodePayload(const Type& type, std::string_view payload,
-                                  LogicalTypes logical_types) {
-  return Decoder(payload, logical_types).Run(type);
+Result<std::string> DecodePayload(const Type& type, std::string_view payload) {
+  return Decoder(payload).Run(type);
 }
 
 }  // namespace gneiss::registry::avro

@@ -95,8 +95,7 @@ class Encoder {
       Note(Fit::kAlternative);
       return true;
     }
-    if (!type.logical || options_.is_plain_avro)
-      return Reject("expected a value of type", type.label());
+    if (!type.logical) return Reject("expected a value of type", type.label());
     return Reject("expected " + DescribeLogicalType(*type.logical) + ", found",
                   value.is_object() || value.is_array() ? "a collection" : WriteJson(value));
   }
@@ -155,7 +154,7 @@ class Encoder {
 
   bool EncodeInteger(const Type& type, const Json& value) {
     std::optional<std::int64_t> number = JsonToInteger(value, type.kind);
-    if (!number && !in_default_ && !options_.is_plain_avro) {
+    if (!number && !in_default_) {
       Note(Fit::kConverted);
       if (value.is_number()) {  // such as 1e3
         std::optional<Decimal> whole = Decimal::Parse(value.text());
@@ -176,7 +175,7 @@ class Encoder {
     const auto number = static_cast<Number>(*wide);
     // Strings are for NaN and the infinities only, and a number must not overflow.
     if (value.is_string() ? std::isfinite(*wide) : !std::isfinite(number)) return false;
-    if (!in_default_ && !options_.is_plain_avro && !KeepsDigits(number, value))
+    if (!in_default_ && !KeepsDigits(number, value))
       Note(sizeof(Number) == sizeof(float) ? Fit::kRoundedToFloat : Fit::kRoundedToDouble);
     const auto bytes = std::bit_cast<std::array<char, sizeof(Number)>>(number);
     out_.append(bytes.data(), bytes.size());
@@ -185,7 +184,7 @@ class Encoder {
 
   std::optional<std::string> BytesOf(const Type& type, const Json& value) {
     std::optional<std::string> raw = Latin1Bytes(value);
-    if (!type.logical || in_default_ || options_.is_plain_avro) return raw;
+    if (!type.logical || in_default_) return raw;
     const bool has_size = raw && (type.kind == Kind::kBytes || raw->size() == type.size);
     if (has_size && (options_.decimal_strings_are_bytes || !LooksLikeText(*raw))) return raw;
     Note(Fit::kConverted);

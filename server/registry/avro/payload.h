@@ -15,9 +15,7 @@ namespace gneiss::registry::avro {
 // {"branch":value}, and bytes are characters up to U+00FF. But see logical_types.h.
 // As in Confluent's serializers, the payload of the schema "bytes" has no length before it.
 
-enum class LogicalTypes { kConvert, kIgnore };
-Result<std::string> DecodePayload(const Type& type, std::string_view payload,
-                                  LogicalTypes logical_types);
+Result<std::string> DecodePayload(const Type& type, std::string_view payload);
 
 // Also takes a union's value bare, for the branch that fits best, and fills in defaults.
 Result<std::string> EncodePayload(const Type& type, const Json& value,

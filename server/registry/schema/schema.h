@@ -44,8 +44,6 @@ struct PayloadOptions {
   bool decimal_strings_are_bytes = false;
   // Other text, such as "LK@", holds the bytes of a logical type if they are a valid value of it.
   bool text_may_be_bytes = false;
-  // Avro ignores logical types, converts nothing, and takes the first branch of a union that fits.
-  bool is_plain_avro = false;
 };
 
 // A parsed and valid schema, which keeps alive what it refers to. The detail of each error is
@@ -78,10 +76,6 @@ class Schema {
   virtual Result<std::string> PayloadToJson(std::string_view payload) const = 0;
   virtual Result<std::string> ValueToPayload(const Json& value,
                                              const PayloadOptions& options) const = 0;
-  // Without Avro's logical types: times are numbers, and decimals are strings of bytes.
-  virtual Result<std::string> PayloadToPlainJson(std::string_view payload) const {
-    return PayloadToJson(payload);
-  }
   // `message` as in PayloadOptions.
   Result<std::string> JsonToPayload(std::string_view json, std::string_view message) const;
 };

@@ -42,9 +42,6 @@ Result<Node> DocumentBuilder::Close() {
 }
 
 Status DocumentBuilder::Add(Node node) {
-  const bool is_v03 = format_ == SeedFormat::kV03;
-  if (is_v03 && node.kind == Node::Kind::kUnquoted && !IsJsonLiteral(node.text))
-    node.kind = Node::Kind::kString;
   if (open_.empty()) {
     node_count_ = 0;
     return sink_(node);
@@ -60,7 +57,7 @@ Status DocumentBuilder::Add(Node node) {
                                  " values in one document; split it, or use JSON Lines");
   }
   if (name) {
-    node.has_plain_name = name->is_plain || is_v03;  // there, a quoted << merges too
+    node.has_plain_name = name->is_plain;
     node.name = std::move(name->text);
     node.line = name->line;
     name.reset();

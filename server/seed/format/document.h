@@ -40,9 +40,8 @@ using DocumentSink = std::function<Status(const Node&)>;
 // Assembles a parser's events and passes each complete document to the sink. Threads: one.
 class DocumentBuilder {
  public:
-  DocumentBuilder(std::string file, DocumentSink sink, std::vector<std::string>& warnings,
-                  SeedFormat format)
-      : file_(std::move(file)), sink_(std::move(sink)), warnings_(warnings), format_(format) {}
+  DocumentBuilder(std::string file, DocumentSink sink, std::vector<std::string>& warnings)
+      : file_(std::move(file)), sink_(std::move(sink)), warnings_(warnings) {}
 
   Status Open(Node::Kind kind, int line);
   // The innermost open collection, which the caller then adds. Refuses duplicate names.
@@ -66,7 +65,6 @@ class DocumentBuilder {
   const std::string file_;
   const DocumentSink sink_;
   std::vector<std::string>& warnings_;
-  const SeedFormat format_;
   std::vector<OpenCollection> open_;
   std::size_t node_count_ = 0;
 };

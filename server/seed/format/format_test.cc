@@ -52,14 +52,6 @@ TEST(SeedFormatTest, YamlNumbersBecomeJsonNumbers) {
             R"([0.5,-0.5e3,5,5.0,31,15,0,".","e3","+4930123456","0x"])");
 }
 
-TEST(SeedFormatTest, Format03HasOnlyTheNumbersOfJson) {
-  Seed seed;
-  seed.format = SeedFormat::kV03;
-  ASSERT_TRUE(AddSeedFile(
-      "f", "topic: t\nvalue: [.5, +5, 5., 0x1F, 0o17, 1E3, True, ~, {'<<': {a: 1}}]", seed));
-  EXPECT_EQ(seed.records.at(0).value, R"([".5","+5","5.","0x1F","0o17",1E3,true,null,{"a":1}])");
-}
-
 TEST(SeedFormatTest, SurrogatePairsAreEscapesOnlyInDoubleQuotes) {
   EXPECT_EQ(ValueOf(R"(topic: t # "é
 value: ["é\ud83d\ude00\\", '\ud83d\ude00', {"\uD83D\uDE00": a"\ud83d\ude00}])"),

@@ -115,15 +115,13 @@ Status AddSeedFile(const std::string& name, std::string_view bytes, Seed& seed) 
   GNEISS_ASSIGN_OR_RETURN(const std::string text, NormalizeText(name, bytes, seed));
   const auto file = std::make_shared<const std::string>(name);
   DocumentBuilder builder(
-      name, [&](const Node& document) { return AddEntries(document, file, seed); }, seed.warnings,
-      seed.format);
+      name, [&](const Node& document) { return AddEntries(document, file, seed); }, seed.warnings);
   return IsJson(name, text) ? ParseJsonDocuments(text, builder)
                             : ParseYamlDocuments(text, builder, seed.alias_bytes);
 }
 
-Result<Seed> ReadSeed(const fs::path& path, SeedFormat format) {
+Result<Seed> ReadSeed(const fs::path& path) {
   Seed seed;
-  seed.format = format;
   std::size_t bytes_left = kSeedBytesMax;
   GNEISS_ASSIGN_OR_RETURN(const std::vector<fs::path> files, SeedFilesOf(path, seed));
   for (const fs::path& file : files) {

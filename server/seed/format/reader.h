@@ -10,7 +10,7 @@
 namespace gneiss::seed {
 
 // Reads a file or pipe, or the seed files of a directory in the order of their names.
-Result<Seed> ReadSeed(const std::filesystem::path& path, SeedFormat format = SeedFormat::kV04);
+Result<Seed> ReadSeed(const std::filesystem::path& path);
 
 // Adds one file, given as its bytes.
 Status AddSeedFile(const std::string& name, std::string_view bytes, Seed& seed);

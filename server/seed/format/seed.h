@@ -102,11 +102,7 @@ struct CommittedOffset {
   std::string metadata{};
 };
 
-// gneiss.seed.format: the release whose rules turn values into bytes.
-enum class SeedFormat : std::uint8_t { kV03, kV04 };
-
 struct Seed {
-  SeedFormat format = SeedFormat::kV04;
   std::vector<Topic> topics;
   std::vector<Schema> schemas;
   std::vector<Record> records;

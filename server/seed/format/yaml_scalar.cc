@@ -32,10 +32,6 @@ std::optional<std::string> YamlNumberToJson(const std::string& text) {
 
 }  // namespace
 
-bool IsJsonLiteral(const std::string& text) {
-  return IsJsonNumber(text) || LowerCase(text) == "true" || LowerCase(text) == "false";
-}
-
 std::string UnquotedToJson(const std::string& text) {
   if (IsJsonNumber(text)) return text;
   std::string lower = LowerCase(text);

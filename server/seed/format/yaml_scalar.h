@@ -7,8 +7,6 @@
 // The meanings of an unquoted scalar, as JSON.
 namespace gneiss::seed {
 
-// A number as JSON spells it, or a boolean in any case.
-bool IsJsonLiteral(const std::string& text);
 // Without a schema. As in YAML 1.2, but zip codes (01067), phone numbers (+4930123456) and hashes
 // (0x and more than 64 bits) stay text.
 std::string UnquotedToJson(const std::string& text);

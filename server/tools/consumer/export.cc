@@ -26,7 +26,6 @@ constexpr OptionSpec kExportOptions[] = {
     {"format", Takes::kValue, "yaml|jsonl", "YAML (the default) or JSON Lines."},
     {"group", Takes::kValue, "group", "Only the offsets of this group; may be repeated."},
     {"no-timestamps", Takes::kNothing, "", "Omit timestamps, so records get the time of seeding."},
-    {"plain-avro", Takes::kNothing, "", "With --schemas: ignore Avro's logical types."},
     {"schemas", Takes::kNothing, "", "Include the Schema Registry, and decode records to JSON."},
     {"schemas-topic", Takes::kValue, "topic", "The registry's topic, if it is not _schemas."},
     {"topic", Takes::kValue, "topic", "Only this topic; may be repeated."},
@@ -216,7 +215,7 @@ class SeedExport {
     if (partition.topic == schemas_topic_) {
       schemas_.Apply(entry.key.value_or(""), entry.value, record.timestamp);
     } else if (schemas_topic_) {
-      DecodeForExport(schemas_, avro_, entry);
+      DecodeForExport(schemas_, entry);
     }
     writer_.Write(entry);
     ++record_count_;
@@ -232,8 +231,6 @@ class SeedExport {
   }
 
   const Options& options_;
-  const ExportedAvro avro_ =
-      options_.Has("plain-avro") ? ExportedAvro::kPlain : ExportedAvro::kLogicalTypes;
   Cluster cluster_;
   seed::SeedWriter& writer_;
   std::optional<std::string> schemas_topic_;  // exported first

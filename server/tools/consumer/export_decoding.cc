@@ -9,9 +9,8 @@
 namespace gneiss::tools {
 namespace {
 
-void DecodeExportedField(const registry::State& state, ExportedAvro avro,
-                         const std::string& subject, seed::NullableBytes& bytes,
-                         seed::Serialization& serialization) {
+void DecodeExportedField(const registry::State& state, const std::string& subject,
+                         seed::NullableBytes& bytes, seed::Serialization& serialization) {
   if (!bytes) return;
   const auto data = registry::ReadSchemaIdPrefix(*bytes);
   if (!data || data->guid) return;
@@ -19,19 +18,14 @@ void DecodeExportedField(const registry::State& state, ExportedAvro avro,
   if (!entry) return;
   const registry::SchemaPtr schema = registry::ParseEntry(state, *entry).value_or(nullptr);
   if (schema == nullptr) return;
-  const bool is_plain = avro == ExportedAvro::kPlain;
-  const std::string json = (is_plain ? schema->PayloadToPlainJson(data->after_id)
-                                     : schema->PayloadToJson(data->after_id))
-                               .value_or("");
+  const std::string json = schema->PayloadToJson(data->after_id).value_or("");
   if (!json.starts_with('{') || !IsUtf8(json)) return;  // other text could be taken for a string
   // Without the subject, a seed takes it for plain Avro, which 0.3.0 exported.
-  seed::SchemaChoice choice{.subject = is_plain ? "" : subject,
-                            .id = data->id,
-                            .message = schema->RecordName(data->after_id)};
+  seed::SchemaChoice choice{
+      .subject = subject, .id = data->id, .message = schema->RecordName(data->after_id)};
   if (choice.message == schema->RecordName("")) choice.message.clear();
   const Result<registry::Json> value = registry::ParseJson(json);
-  const registry::PayloadOptions options{.message = choice.message,
-                                         .decimal_strings_are_bytes = is_plain};
+  const registry::PayloadOptions options{.message = choice.message};
   if (!value || registry::SerializeValue(*schema, data->id, *value, options).value_or("") != *bytes)
     return;
   bytes = json;
@@ -40,11 +34,10 @@ void DecodeExportedField(const registry::State& state, ExportedAvro avro,
 
 }  // namespace
 
-void DecodeForExport(const registry::State& state, ExportedAvro avro, seed::Record& record) {
-  DecodeExportedField(state, avro, registry::TopicSubject(record.topic, registry::RecordPart::kKey),
+void DecodeForExport(const registry::State& state, seed::Record& record) {
+  DecodeExportedField(state, registry::TopicSubject(record.topic, registry::RecordPart::kKey),
                       record.key, record.key_serialization);
-  DecodeExportedField(state, avro,
-                      registry::TopicSubject(record.topic, registry::RecordPart::kValue),
+  DecodeExportedField(state, registry::TopicSubject(record.topic, registry::RecordPart::kValue),
                       record.value, record.value_serialization);
 }
 

@@ -6,9 +6,7 @@
 
 namespace gneiss::tools {
 
-enum class ExportedAvro { kLogicalTypes, kPlain };
-
 // Replaces the key and the value by JSON where seeding turns that into the same bytes again.
-void DecodeForExport(const registry::State& state, ExportedAvro avro, seed::Record& record);
+void DecodeForExport(const registry::State& state, seed::Record& record);
 
 }  // namespace gneiss::tools
