@@ -23,8 +23,8 @@ class S3FaultsTest(TieredCase):
         self.check_life_of_a_topic()
         self.assertEqual([key for key in list(self.s3.objects) if "/topics/" in key], [])
 
-    def test_a_bucket_in_the_default_region_despite_aws_region(self) -> None:
-        self.s3.region, self.environment["AWS_REGION"] = "us-east-1", "eu-west-1"
+    def test_requests_are_signed_for_aws_region(self) -> None:
+        self.s3.region = self.environment["AWS_REGION"] = "eu-west-1"
         self.start_with_history()
         self.assert_reads_back(TOPIC, self.sent)
 

@@ -56,13 +56,6 @@ class LocalRequestsTest(UpstreamCase):
         self.assertEqual(self.upstream.config(self.topic, "retention.ms"), retention)
         self.assertEqual(self.local.metric("errors_total"), 0)
 
-    def test_a_setting_lets_delete_topics_discard_the_copy(self) -> None:
-        local = self.start("cache", {"upstream.delete.copies.enable": "true"})
-        self.assertEqual(local.values(self.topic), [b"kept"])
-        local.delete(self.topic)
-        self.await_mode(local, "cache")
-        self.assertEqual(self.upstream.values(self.topic), [b"kept"])
-
     def test_removal_of_all_configs(self) -> None:
         asked = [{"ResourceType": TOPIC, "ResourceName": self.topic, "Configs": []}]
         self.local.call("AlterConfigs", 2, Resources=asked)

@@ -85,7 +85,6 @@ struct ReplicaPolicy {
   bool is_listed = true;      // false: it is only being filled from `source`
   bool is_backed_up = false;  // if it is tiered, remote.copy.lag.* then yield to a BackupRequest
   bool has_group_offsets = false;
-  bool has_old_peers = false;  // brokers of 0.4.0, which know only the first manifest format
   std::shared_ptr<const UndoSource> source = nullptr;
   std::string delay_target{};  // of a delay topic
 };

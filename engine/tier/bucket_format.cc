@@ -175,9 +175,9 @@ void Manifest::Clear(Offset start) {
   epochs.clear();
 }
 
-std::string EncodeManifest(const Manifest& manifest, std::uint8_t version) {
+std::string EncodeManifest(const Manifest& manifest) {
   std::string out;
-  format::Put(out, version);
+  format::Put(out, kManifestVersion);
   PutOwner(out, manifest.owner);
   format::Put(out, manifest.leader_epoch.value());
   format::PutUuid(out, manifest.nonce);
@@ -189,9 +189,9 @@ std::string EncodeManifest(const Manifest& manifest, std::uint8_t version) {
     format::Put(out, start.epoch.value());
     format::Put(out, start.start_offset.value());
   }
-  if (version >= 2) PutFieldsOfVersion2(out, manifest);
+  PutFieldsOfVersion2(out, manifest);
   for (const RemoteObject& object : manifest.objects) {
-    if (version >= 2) format::Put(out, std::to_underlying(object.state));
+    format::Put(out, std::to_underlying(object.state));
     PutObject(out, object);
   }
   return WithCrc(std::move(out));

@@ -86,7 +86,7 @@ struct Manifest {
 };
 // Version 1 has neither the objects' states nor the fields after `objects`.
 inline constexpr std::uint8_t kManifestVersion = 2;
-std::string EncodeManifest(const Manifest& manifest, std::uint8_t version = kManifestVersion);
+std::string EncodeManifest(const Manifest& manifest);
 Result<Manifest> DecodeManifest(std::string_view bytes);
 
 // A catalog begins with its head.

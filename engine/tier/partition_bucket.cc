@@ -81,8 +81,7 @@ Status PartitionBucket::MarkReplaced(const RemoteObject& object) {
 }
 
 bool PartitionBucket::IsPastDelay(const DroppedObject& dropped) const {
-  return rules_.manifest_version == 1 ||
-         std::max<TimestampMs>(rules_.now - dropped.dropped_at, 0) >= rules_.delete_delay.count();
+  return std::max<TimestampMs>(rules_.now - dropped.dropped_at, 0) >= rules_.delete_delay.count();
 }
 
 Status PartitionBucket::PurgeDropped() {
@@ -106,7 +105,7 @@ Status PartitionBucket::Replace(Manifest next, std::set<std::string> candidates)
   std::erase_if(next.dropped, std::bind_front(&PartitionBucket::IsPastDelay, this));
   next.nonce = Uuid::Random();
   undecided_etag_ = etag_;
-  const std::string bytes = EncodeManifest(next, rules_.manifest_version);
+  const std::string bytes = EncodeManifest(next);
   GNEISS_ASSIGN_OR_RETURN(etag_, store_.PutIf(ManifestKey(prefix_), bytes, etag_));
   Assume(std::move(next));
   has_manifest_ = true;

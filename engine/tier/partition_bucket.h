@@ -51,7 +51,6 @@ class PartitionBucket {
   struct Rules {
     TimestampMs now = 0;
     std::chrono::milliseconds delete_delay = std::chrono::milliseconds::max();
-    std::uint8_t manifest_version = kManifestVersion;  // version 1 cannot keep dropped objects
   };
   void SetRules(const Rules& rules) { rules_ = rules; }
   TimestampMs now() const { return rules_.now; }

@@ -51,13 +51,6 @@ TEST_F(BackupUpkeepTest, DroppedObjectsStayForTheDelayAlsoThroughAClaim) {
   EXPECT_EQ(Objects().size(), 1U);
 }
 
-TEST_F(BackupUpkeepTest, BrokersOfTheLastReleaseGetTheFirstFormat) {
-  partition_->SetPolicy({.has_old_peers = true});
-  AppendTiered({"a"});
-  EXPECT_EQ(std::ifstream(ManifestPath()).get(), 1);
-  EXPECT_EQ(Restored(), Values{"a"});
-}
-
 TEST_F(BackupUpkeepTest, TheRegularCheckUploadsWhatIsMissing) {
   UseAsBackup();
   AppendTiered({"a", "b", "c"});

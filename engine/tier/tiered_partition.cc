@@ -65,8 +65,7 @@ Result<bool> TieredPartition::Run(TimestampMs now) {
 }
 
 Result<bool> TieredPartition::Turn(TimestampMs now, const std::function<Result<bool>()>& work) {
-  bucket_.SetRules(
-      {now, policy_.delete_delay, policy_.has_old_peers ? std::uint8_t{1} : kManifestVersion});
+  bucket_.SetRules({now, policy_.delete_delay});
   const Offset high_watermark = log_->offsets().high_watermark;
   Result<bool> ran = Fail(Errc::kResourceExhausted, "out of memory");
   try {
@@ -298,7 +297,7 @@ PartitionUploader TieredPartition::Uploader(const View& view) {
   return {*log_, view, bucket_, [this, &view]() -> Status {
             if (!policy_.delay_target.empty() && !is_final_upload_)
               return services_.upload_topic(policy_.delay_target);
-            if (!policy_.has_group_offsets || policy_.has_old_peers) return {};
+            if (!policy_.has_group_offsets) return {};
             GNEISS_RETURN_IF_ERROR(producers_.Update(*log_, view, manifest().end()));
             const auto ids = std::views::keys(producers_.ends());
             return ids.empty() ? Status() : services_.upload_transactions({ids.begin(), ids.end()});

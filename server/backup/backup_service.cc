@@ -98,10 +98,6 @@ protocol::BackupResponse BackupService::ServePartitions(const protocol::BackupRe
       response.problems.push_back(synced.error().detail);
     AddDeletedTopics(*tier_.catalog(), response);
   }
-  const auto old = FindBrokerWithOldTiering(*broker_.metadata().image());
-  if (old && broker_.config().quorum && work.kind != Kind::kUpload)
-    response.problems.push_back("expired records are not kept until broker " +
-                                std::to_string(old->value()) + " is upgraded or unregistered");
   std::vector<engine::PartitionBackup> backups = tier_.Serve(work, goes_on);
   if (action == kUndoStatus) {
     for (engine::PartitionBackup& backup : backups) backup.gaps = backup.import_gaps;

@@ -105,9 +105,7 @@ std::vector<std::string> NamesToDelete(const MetadataImage& image,
 // stopped for good is deleted in order to copy it again.
 bool IsReturningCopy(const RequestContext& ctx, const MetadataImage& image,
                      const TopicImage& topic) {
-  if (!ReadTopicLink(image, topic.name).IsCopy() || !IsNameOfCopy(ctx, topic.name) ||
-      ctx.broker().upstream()->client().config().deletes_copies)
-    return false;
+  if (!ReadTopicLink(image, topic.name).IsCopy() || !IsNameOfCopy(ctx, topic.name)) return false;
   for (std::int32_t index = 0; index < std::ssize(topic.partitions); ++index) {
     const PartitionPtr copy = ctx.broker().partitions().Find(topic.name, PartitionId(index));
     if (copy != nullptr && ctx.broker().upstream()->copies().StatusOf(*copy).is_detached)

@@ -10,14 +10,13 @@
 
 namespace gneiss::server::proxy {
 
-// Listeners from 9000 to 9999 have the ports of 0.4.0, so their clients outlast an upgrade.
+// Clients keep these ports across an upgrade, so the formula must not change.
 // Consecutive node ids never collide.
-int UsualPortOf(BrokerId node, std::uint16_t listener_port, PortScheme scheme) {
+int UsualPortOf(BrokerId node, std::uint16_t listener_port) {
   constexpr std::int64_t kFirstPort = 20'000, kPorts = 9'000, kSpread = 131;
   const std::string rest =
       std::to_string(listener_port / 1000) + " " + std::to_string(node.value() / kPorts);
-  const std::int64_t hash =
-      scheme == PortScheme::kLinear || rest == "9 0" ? 0 : Crc32c(AsBytes(rest));
+  const std::int64_t hash = rest == "9 0" ? 0 : Crc32c(AsBytes(rest));
   return static_cast<int>(kFirstPort + (hash + listener_port * kSpread + node.value()) % kPorts);
 }
 
@@ -63,7 +62,7 @@ Status NodeListeners::BindAnyPort(BrokerId node) {
     return Fail(Errc::kNotFound, std::string("add it to ") + kNodeIdsKey);
   const std::uint16_t port = parts_.options.listen.port;
   Status& bound = refusals_[node];  // final, or it would take the port when the other one restarts
-  if (bound) bound = Bind(node, port == 0 ? 0 : UsualPortOf(node, port, parts_.config.port_scheme));
+  if (bound) bound = Bind(node, port == 0 ? 0 : UsualPortOf(node, port));
   if (!bound) {
     const std::string why = bound.error().detail;
     if (port == 0 || bound.error().code != Errc::kAlreadyExists) bound = {};

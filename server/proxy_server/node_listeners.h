@@ -17,8 +17,7 @@ namespace gneiss::server::proxy {
 
 // Where a broker is served without upstream.proxy.node.ids. It is the same after a restart, for
 // clients that do not bootstrap again, and below the ports that Linux and Kubernetes assign.
-int UsualPortOf(BrokerId node, std::uint16_t listener_port,
-                PortScheme scheme = PortScheme::kSpread);
+int UsualPortOf(BrokerId node, std::uint16_t listener_port);
 
 // NodeListeners is one of the configured listeners, which is for bootstrapping, and the ports or
 // TLS host names by which its clients reach each upstream broker. Threads: any.

@@ -130,8 +130,6 @@ Result<ProxyConfig> ReadProxyConfig(const BrokerConfig& config) {
   if (const std::string_view host = properties.Text(kSniHostKey, ""); !host.empty()) {
     GNEISS_ASSIGN_OR_RETURN(read.sni, ParseSniPattern(host, config));
   }
-  if (Trim(properties.Text("upstream.proxy.port.scheme", "")) == "0.4")
-    read.port_scheme = PortScheme::kLinear;
   read.request_log = properties.Text(kRequestLogKey, "");
   properties.Read("upstream.proxy.faults.enable", read.injects_faults);
   read.faults_file = properties.Text(kFaultsFileKey, "");

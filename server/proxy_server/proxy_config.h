@@ -40,19 +40,12 @@ enum class Authentication : std::uint8_t {
   kProxy,            // with upstream.sasl.*, on each connection
 };
 
-// How the brokers' ports are chosen without upstream.proxy.node.ids.
-enum class PortScheme : std::uint8_t {
-  kLinear,  // 0.4.0's: listeners whose ports are 9000 apart collide
-  kSpread,
-};
-
 struct ProxyConfig {
   UpstreamConfig upstream{};
   Authentication authentication = Authentication::kUpstreamDecides;
   bool has_own_users = false;        // for its SASL listeners
   std::vector<BrokerId> node_ids{};  // their ports follow the listener's; empty: any node, any port
   std::optional<SniPattern> sni{};
-  PortScheme port_scheme = PortScheme::kSpread;
   std::string request_log{};  // empty: off
   bool injects_faults = false;
   std::string faults_file{};

@@ -110,7 +110,6 @@ TEST_F(UpstreamDirectoryTest, ClientsDoNotProlongTheBackoffAfterARefusedLogin) {
 TEST(UsualPortTest, CommonListenersAndNodeIdsShareNone) {
   EXPECT_EQ(UsualPortOf(BrokerId(1), 9092), 23053);
   EXPECT_EQ(UsualPortOf(BrokerId(1), 19092), 21044);
-  EXPECT_EQ(UsualPortOf(BrokerId(1), 19092, PortScheme::kLinear), 28053);
   std::map<int, std::string> owners;
   for (const int listener : {9092, 9093, 9094, 19092, 19093, 29092, 29093, 39092}) {
     for (const int node : {0, 1, 2, 3, 4, 5, 101, 102, 103, 1001, 1002, 1003, 10001}) {

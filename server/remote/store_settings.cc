@@ -106,11 +106,6 @@ Result<S3Options> ReadS3Options(const std::string& url, const ConfigMap& setting
     return Fail(Errc::kInvalidArgument,
                 "gneiss.remote.s3.endpoint must be http://HOST[:PORT] or https://HOST[:PORT]");
   }
-  // 0.4.0 ignored the environment, so its buckets are in the default region.
-  if (const std::string own = StaticSetting(settings, kRegionKey); own != options.region) {
-    options.fallback_region = own;
-    options.fallback_bucket_url = endpoint.empty() ? AwsBucketUrl(bucket, own) : options.bucket_url;
-  }
   GNEISS_ASSIGN_OR_RETURN(options.put_headers, EncryptionHeaders(settings));
   options.ca_file = StaticSetting(settings, "gneiss.remote.s3.ca.location");
   GNEISS_ASSIGN_OR_RETURN(options.credentials, ReadCredentials(settings, options.region));

@@ -130,7 +130,6 @@ class BrokerTierHost final : public engine::TierHost {
     const MetadataImagePtr image = parts_.metadata.image();
     if (!HasRemoteOwner(*image)) return assignment;
     const UndoSources sources = UndoSourcesOf(*image);
-    const bool has_old_peers = parts_.config.quorum && FindBrokerWithOldTiering(*image);
     for (const auto& [name, topic] : image->topics()) {
       const auto source = sources.contains(name) ? sources.at(name) : nullptr;
       for (std::int32_t i = 0; i < std::ssize(topic->partitions); ++i) {
@@ -147,9 +146,8 @@ class BrokerTierHost final : public engine::TierHost {
             .is_listed = is_listed,
             .is_backed_up = found->config->remote_backup,
             .has_group_offsets = name == kOffsetsTopic,
-            .has_old_peers = has_old_peers,
             .source = source,
-            .delay_target = has_old_peers ? "" : TargetToCopyLater(*image, name).value_or("")};
+            .delay_target = TargetToCopyLater(*image, name).value_or("")};
         // Restored records must not be newer than their schemas.
         assignment.replicas.push_back({found->log, IsSchemasTopic(parts_.config, name), policy});
       }

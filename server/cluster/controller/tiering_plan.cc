@@ -55,9 +55,6 @@ Checked<void> CheckUndoSource(const MetadataImage& image, const PlanContext& con
       after.contains(kUpstreamModeConfig))
     return Reject(ErrorCode::kInvalidConfig,
                   "Only gneiss backup undo sets " + source->first + ", on a new local topic");
-  if (const auto old = FindBrokerWithOldTiering(image))
-    return Reject(ErrorCode::kInvalidConfig,
-                  "Upgrade broker " + std::to_string(old->value()) + " first");
   return CheckAllHaveTiering(image, context);
 }
 
@@ -126,13 +123,6 @@ Checked<void> PlanRemoteState(const MetadataImage& image, const PlanContext& con
 
 bool RegistersTiering(const BrokerImage& broker) {
   return SupportedRange(broker, kTieredStorageFeature).max > 0;
-}
-
-std::optional<BrokerId> FindBrokerWithOldTiering(const MetadataImage& image) {
-  for (const auto& [id, broker] : image.brokers()) {
-    if (SupportedRange(broker, kTieredStorageFeature).max == 1) return id;
-  }
-  return std::nullopt;
 }
 
 std::optional<engine::RemoteOwner> ParseRemoteOwner(std::string_view text) {

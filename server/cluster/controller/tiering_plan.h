@@ -13,10 +13,9 @@ namespace gneiss::server {
 
 // Never finalized. A broker with remote.log.storage.system.enable=true registers it.
 inline constexpr std::string_view kTieredStorageFeature = "gneiss.tiered.storage";
-// 0.4.0 has level 1. Level 2 reads manifests of version 2, and serves Backup requests.
+// Brokers of 0.6.0 take a lower level for a broker that cannot read their manifests.
 inline constexpr std::int16_t kTieredStorageLevel = 2;
 bool RegistersTiering(const BrokerImage& broker);
-std::optional<BrokerId> FindBrokerWithOldTiering(const MetadataImage& image);
 
 // "ID:GENERATION"
 std::optional<engine::RemoteOwner> ParseRemoteOwner(std::string_view text);

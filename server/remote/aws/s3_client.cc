@@ -197,15 +197,6 @@ S3Client::Handle S3Client::TakeHandle() {
   return handle;
 }
 
-bool S3Client::NamesFallbackRegion(void* handle, const Response& response) const {
-  const std::string& region = options_.fallback_region;
-  if (region.empty() || (response.status != 301 && response.status != 400)) return false;
-  curl_header* named = nullptr;
-  if (Curl().header(handle, "x-amz-bucket-region", 0, CURLH_HEADER, -1, &named) == CURLHE_OK)
-    return named->value == region;
-  return response.body.contains("<Region>" + region + "</Region>");
-}
-
 void S3Client::Configure(void* handle, const std::string& url, const Request& request) const {
   const auto set = Curl().set;
   set(handle, CURLOPT_URL, url.c_str());
@@ -235,11 +226,8 @@ Result<S3Client::Response> S3Client::SendOnce(const Request& request, bool& may_
                           credentials_.Get(std::bind_front(&CallEndpoint, options_.ca_file,
                                                            std::cref(is_interrupted_))));
   std::vector<std::string> lines = request.headers;
-  const bool is_fallback = uses_fallback_;
-  const std::string url =
-      (is_fallback ? options_.fallback_bucket_url : options_.bucket_url) + request.target;
-  SignS3Request(request.method, url, is_fallback ? options_.fallback_region : options_.region, keys,
-                Clock::System().WallMs(), lines);
+  const std::string url = options_.bucket_url + request.target;
+  SignS3Request(request.method, url, options_.region, keys, Clock::System().WallMs(), lines);
   std::vector<curl_slist> headers = HeaderList(lines);
   S3Transfer transfer{request, is_interrupted_};
   Handle handle = TakeHandle();
@@ -264,8 +252,6 @@ Result<S3Client::Response> S3Client::SendOnce(const Request& request, bool& may_
   if (!keys.session_token.empty() && (response.status == 400 || response.status == 403) &&
       RefusesToken(response.body))
     may_retry = credentials_.NoteRefused(keys);
-  if (!is_fallback && NamesFallbackRegion(handle.get(), response))
-    uses_fallback_ = may_retry = true;
   curl.reset(handle.get());
   const MutexLock lock(mutex_);
   idle_.push_back(std::move(handle));

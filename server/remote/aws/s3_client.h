@@ -22,10 +22,6 @@ struct S3Options {
   std::string ca_file;
   CredentialsSource credentials;
   std::vector<std::string> put_headers;  // for server-side encryption
-  // Set if `region` is only that of the environment. The client changes to this one for good when
-  // the server names it.
-  std::string fallback_region{};
-  std::string fallback_bucket_url{};
 };
 
 // S3Client sends signed requests by libcurl, on connections that it keeps. Threads: any.
@@ -68,12 +64,10 @@ class S3Client {
   Result<Response> SendOnce(const Request& request, bool& may_retry) EXCLUDES(mutex_);
   Handle TakeHandle() EXCLUDES(mutex_);
   void Configure(void* handle, const std::string& url, const Request& request) const;
-  bool NamesFallbackRegion(void* handle, const Response& response) const;
 
   const S3Options options_;
   S3Credentials credentials_{options_.credentials, Clock::System()};
   std::atomic<bool> is_interrupted_ = false;
-  std::atomic<bool> uses_fallback_ = false;
   Mutex mutex_;
   std::vector<Handle> idle_ GUARDED_BY(mutex_);
 };

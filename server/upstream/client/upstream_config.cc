@@ -149,7 +149,6 @@ Result<std::optional<UpstreamConfig>> ReadUpstreamConfig(const ConfigMap& settin
   if (retention.count() >= 0) config.cache_retention = retention;
   properties.Read("upstream.cache.whole.partitions", config.caches_whole_partitions);
   properties.Read("upstream.read.only", config.read_only);
-  properties.Read("upstream.delete.copies.enable", config.deletes_copies);
   properties.Read("upstream.refresh.ms", config.refresh_interval);
   properties.Read("upstream.max.request.size", config.request_bytes_max);
   return std::optional(std::move(config));

@@ -51,7 +51,6 @@ struct UpstreamConfig {
   std::optional<std::chrono::milliseconds> cache_retention{};  // none: as much as upstream has
   bool caches_whole_partitions = false;
   bool read_only = false;
-  bool deletes_copies = false;
   std::chrono::milliseconds refresh_interval{30'000};
   std::int32_t request_bytes_max = 1'000'000;
 
