@@ -25,7 +25,6 @@
 #include "server/commands/container/container_settings.h"
 #include "server/commands/container/container_setup.h"
 #include "server/commands/container/image_variables.h"
-#include "server/commands/container/stored_node_id.h"
 #include "server/commands/tool_command.h"
 #include "server/config/config_schema.h"
 #include "server/config/listener_config.h"
@@ -460,7 +459,6 @@ Status AddImageSettings(const ConfigMap& environment, CommandLine& line, std::os
   GNEISS_ASSIGN_OR_RETURN(line.properties, is_health_check ? ContainerSettings(variables)
                                                            : SetUpContainer(variables, notes));
   if (is_health_check) return {};
-  KeepStoredNodeId(environment, line.properties, notes);
   line.first_cluster_id = ContainerClusterId(variables);
   if (line.first_cluster_id.empty()) line.first_cluster_id = FormattedClusterId(line.properties);
   GNEISS_ASSIGN_OR_RETURN(std::vector<ScramUser> users, ContainerUsers(variables, line.properties));

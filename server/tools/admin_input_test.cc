@@ -46,10 +46,6 @@ TEST(AdminInputTest, DurationsFollowJavasGrammar) {
 }
 
 TEST(AdminInputTest, ResetsThatWorkedInEarlierReleasesStillDo) {
-  for (const char* const text : {"PT90M", "PT1.5H", "pt30m1h", "P.0625D"})
-    EXPECT_EQ(ParseLenientDuration(text), std::chrono::minutes(90)) << text;
-  for (const char* const text : {"P", "P1M", "PT.H", "PT1.2.3H", "P999999999999999D"})
-    EXPECT_EQ(ParseLenientDuration(text), std::nullopt) << text;
   EXPECT_EQ(ParseDateTime("1970-01-01T05:30:00.000+5:30"), 0);
   EXPECT_EQ(ReadResetPlan("o,0,-2", "g").at("g").begin()->second, -2);
 }
@@ -116,12 +112,11 @@ TEST(AdminInputTest, SubcommandsTakeAbbreviationsAndRefuseStrayArguments) {
         .Get("cluster-id");
   };
   for (const char* const line :
-       {"form --clu x", "format -t=x", "format -stx", "format -t y -t x --", "format -cluster-id x",
-        "format  -t x", "format --standalone=true -t x", "format --standalone true -t x"}) {
+       {"form --clu x", "format -t=x", "format -stx", "format -t y -t x --", "format  -t x"}) {
     EXPECT_EQ(id(line), "x") << line;
   }
   for (const char* const line : {"format --c x", "format -t x y", "format -t --standalone",
-                                 "format -t", "format --standalone=false"}) {
+                                 "format -t", "format --standalone=true", "format -cluster-id x"}) {
     EXPECT_THROW(id(line), Exit) << line;
   }
 }

@@ -258,7 +258,7 @@ std::int64_t TimeAskedFor(const Options& options) {
     return *time;
   }
   const std::string text = options.Get("by-duration");
-  const std::optional<std::chrono::milliseconds> duration = ParseLenientDuration(text);
+  const std::optional<std::chrono::milliseconds> duration = ParseDuration(text);
   if (!duration) {
     throw Failure("java.time.format.DateTimeParseException", "Text cannot be parsed to a Duration");
   }

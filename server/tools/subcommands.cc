@@ -43,8 +43,6 @@ class ArgumentExpander {
         Add(ByName(operand_), argument);
       } else if (argument.starts_with("--")) {
         AddLongOption(argument.substr(2));
-      } else if (IsLongOption(argument.substr(1))) {
-        AddLongOption(argument.substr(1));
       } else {
         AddLetters(argument.substr(1));
       }
@@ -80,13 +78,6 @@ class ArgumentExpander {
     throw Unrecognized(std::string{'-', letter});
   }
 
-  // Release 0.2.0 took a full name after one dash, unless it began with a short option.
-  bool IsLongOption(std::string_view text) const {
-    const std::string_view name = text.substr(0, text.find('='));
-    return !letters_.contains(std::string{text.front(), '='}) &&
-           std::ranges::find(specs_, name, &OptionSpec::name) != specs_.end();
-  }
-
   void AddLongOption(std::string_view text) {
     const std::string_view name = text.substr(0, text.find('='));
     Add(ByName(name), text.substr(name.size()));
@@ -106,10 +97,7 @@ class ArgumentExpander {
   void Add(const OptionSpec& spec, std::string_view attached) {
     std::string option = "--" + std::string(spec.name);
     if (spec.takes == Takes::kNothing) {
-      // Release 0.2.0 ignored a value, which gave the right result only for "true".
-      if (!rest_.empty() && rest_.front() == "true") Next();
-      if (!attached.empty() && attached != "=true")
-        throw IllegalArgument("argument " + option + ": takes no value");
+      if (!attached.empty()) throw IllegalArgument("argument " + option + ": takes no value");
     } else if (!attached.empty()) {
       option.append(attached.starts_with('=') ? "" : "=").append(attached);
     } else if (!rest_.empty() && !rest_.front().starts_with("--")) {

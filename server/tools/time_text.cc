@@ -2,7 +2,6 @@
 #include "server/tools/time_text.h"
 
 #include <array>
-#include <cmath>
 #include <string_view>
 
 #include <re2/re2.h>
@@ -89,22 +88,6 @@ std::optional<std::chrono::milliseconds> ParseDuration(const std::string& text) 
     total += *amount * kDurationUnitMs[i];
   }
   return std::chrono::milliseconds(text.starts_with('-') ? -total : total);
-}
-
-std::optional<std::chrono::milliseconds> ParseLenientDuration(const std::string& text) {
-  if (const auto exact = ParseDuration(text)) return exact;
-  if (!RE2::FullMatch(text, R"((?i)P([\d.]+D)?(T([\d.]+[HMS]){1,3})?)") || text.size() == 1)
-    return std::nullopt;
-  const RE2 part(R"((?i)P?T?(\d{0,9}(?:\.\d*)?)([DHMS]))");
-  double total = 0;
-  for (re2::StringPiece rest(text); !rest.empty();) {
-    double amount = 0;
-    char unit = 0;
-    if (!RE2::Consume(&rest, part, &amount, &unit)) return std::nullopt;
-    total += amount *
-             static_cast<double>(kDurationUnitMs.at(std::string_view("DdHhMmSs").find(unit) / 2));
-  }
-  return std::chrono::milliseconds(std::llround(total));
 }
 
 }  // namespace gneiss::tools

@@ -17,7 +17,4 @@ std::optional<std::int64_t> ParseDateTime(const std::string& text);
 // "P1DT2H3M4.5S", ISO 8601 without months and years.
 std::optional<std::chrono::milliseconds> ParseDuration(const std::string& text);
 
-// Also "PT1.5H" and "PT30M1H", which Java refuses and --by-duration of release 0.2.0 took.
-std::optional<std::chrono::milliseconds> ParseLenientDuration(const std::string& text);
-
 }  // namespace gneiss::tools

@@ -6,5 +6,4 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/host_gateway.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/image_files.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/image_secrets.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/image_variables.cc
-  ${CMAKE_CURRENT_SOURCE_DIR}/stored_node_id.cc)
+  ${CMAKE_CURRENT_SOURCE_DIR}/image_variables.cc)

@@ -113,6 +113,16 @@ Status AddVariables(const ConfigMap& variables, ConfigMap& settings) {
   return {};
 }
 
+// What release 0.2.0 read: the variables and two of the files.
+Result<ConfigMap> EarlierContainerSettings(const ConfigMap& variables, const fs::path& root) {
+  ConfigMap earlier;
+  for (const char* const directory : {"bitnami/kafka/config", "mnt/shared/config"}) {
+    earlier = ReadPropertiesFile(root / directory / "server.properties").value_or(earlier);
+  }
+  GNEISS_RETURN_IF_ERROR(AddVariables(variables, earlier));
+  return earlier;
+}
+
 // Where the settings of 0.2.0 lead to data, no other file moves the broker to an empty directory.
 Status KeepExistingData(const ConfigMap& variables, const fs::path& root, ConfigMap& settings) {
   GNEISS_ASSIGN_OR_RETURN(const ConfigMap earlier, EarlierContainerSettings(variables, root));
@@ -162,15 +172,6 @@ void AddControllerDefaults(const ConfigMap& variables, ConfigMap& settings) {
 }
 
 }  // namespace
-
-Result<ConfigMap> EarlierContainerSettings(const ConfigMap& variables, const fs::path& root) {
-  ConfigMap earlier;
-  for (const char* const directory : {"bitnami/kafka/config", "mnt/shared/config"}) {
-    earlier = ReadPropertiesFile(root / directory / "server.properties").value_or(earlier);
-  }
-  GNEISS_RETURN_IF_ERROR(AddVariables(variables, earlier));
-  return earlier;
-}
 
 Result<ConfigMap> ContainerSettings(const ConfigMap& variables, const fs::path& root) {
   ConfigMap settings;

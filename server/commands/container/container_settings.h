@@ -31,8 +31,4 @@ std::string FormattedClusterId(const ConfigMap& settings, const std::filesystem:
 // Whether ContainerSettings knows more of listeners than their defaults.
 bool SayHowToListen(const ConfigMap& variables, const std::filesystem::path& root = "/");
 
-// What release 0.2.0 read: the variables and two of the files.
-Result<ConfigMap> EarlierContainerSettings(const ConfigMap& variables,
-                                           const std::filesystem::path& root);
-
 }  // namespace gneiss::server

@@ -13,7 +13,6 @@
 #include "engine/testing/temp_dir.h"
 #include "server/cluster/controller/local_controller.h"
 #include "server/commands/container/image_variables.h"
-#include "server/commands/container/stored_node_id.h"
 #include "server/commands/node_config.h"
 #include "server/config/properties_file.h"
 
@@ -73,30 +72,6 @@ TEST_F(ContainerSetupTest, AVariableWithoutEffectIsNamedWithoutItsValue) {
     EXPECT_THAT(log_.str(), HasSubstr(std::string("ignoring ") + name + ":"));
     EXPECT_THAT(log_.str(), Not(HasSubstr("hush")));
   }
-}
-
-TEST_F(ContainerSetupTest, TheStoredNodeIdOverridesOnlyWhatWasIgnoredBefore) {
-  const auto node_id = [this](const ConfigMap& environment) {
-    ConfigMap settings = Start(environment).value();
-    KeepStoredNodeId(environment, settings, log_, dir_ / "");
-    return ParseNodeConfig(settings).value().config.node_id.value();
-  };
-  const ConfigMap command{{"KAFKA_NODE_ID_COMMAND", "echo 7"}};
-  EXPECT_EQ(node_id(command), 7) << "there is no data yet";
-  {
-    const BrokerConfig config = ParseNodeConfig(Start({}).value()).value().config;
-    engine::EngineOptions options;
-    options.data_dirs = config.log_dirs;
-    options.metadata_dir = config.log_dirs.front();
-    const auto engine = engine::Engine::Open(options).value();
-    LocalController::Open(engine->metadata_log(), config).value()->Stop();
-  }
-  EXPECT_EQ(node_id(command), 1);
-  EXPECT_EQ(node_id({{"KAFKA_NODE_ID", "7"}}), 7);
-  Append("opt/bitnami/kafka/config/server.properties",
-         "node.id=7\nprocess.roles=broker,controller\ncontroller.quorum.voters=7@localhost:9093\n");
-  EXPECT_EQ(node_id({}), 1);
-  EXPECT_THAT(log_.str(), HasSubstr("warning: ignoring node.id=7"));
 }
 
 TEST_F(ContainerSetupTest, BitnamisNamesBecomeSettings) {
