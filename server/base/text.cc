@@ -11,12 +11,6 @@ namespace {
 
 char Lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
 
-// The characters 0x80 to 0x9f, which Latin-1 does not have.
-constexpr char32_t kWindows1252[] = {
-    0x20ac, 0x0081, 0x201a, 0x0192, 0x201e, 0x2026, 0x2020, 0x2021, 0x02c6, 0x2030, 0x0160,
-    0x2039, 0x0152, 0x008d, 0x017d, 0x008f, 0x0090, 0x2018, 0x2019, 0x201c, 0x201d, 0x2022,
-    0x2013, 0x2014, 0x02dc, 0x2122, 0x0161, 0x203a, 0x0153, 0x009d, 0x017e, 0x0178};
-
 }  // namespace
 
 std::vector<std::string_view> SplitList(std::string_view text) {
@@ -61,17 +55,6 @@ bool IsHost(std::string_view text) {
     return (c >= '0' && c <= '9') || (Lower(c) >= 'a' && Lower(c) <= 'z') ||
            std::string_view("-%._:").contains(c);
   });
-}
-
-std::string DecodeText(std::string bytes) {
-  if (IsUtf8(bytes)) return bytes;
-  std::string text;
-  for (const char c : bytes) {
-    const auto byte = static_cast<unsigned char>(c);
-    const bool differs = byte >= 0x80 && byte < 0xa0;
-    AppendUtf8(differs ? kWindows1252[byte - 0x80] : char32_t{byte}, text);
-  }
-  return text;
 }
 
 std::string Quotable(std::string_view value) {

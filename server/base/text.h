@@ -54,10 +54,6 @@ std::optional<Pairs> SplitPairs(std::string_view text);
 // Whether `text` has only what Kafka allows in the names and addresses of hosts; "" is one, too.
 bool IsHost(std::string_view text);
 
-// Text that people have saved or typed, as UTF-8. What is none is taken for Windows-1252, which has
-// the letters of Latin-1 where that has them.
-std::string DecodeText(std::string bytes);
-
 // A value as a part of a sentence: on one line and not too long.
 std::string Quotable(std::string_view value);
 

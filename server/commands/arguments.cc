@@ -9,6 +9,7 @@
 #include <gflags/gflags.h>
 
 #include "protocol/base/nearest_name.h"
+#include "protocol/base/utf8.h"
 #include "server/base/text.h"
 #include "server/config/config_schema.h"
 
@@ -22,8 +23,10 @@ Status AddSetting(const std::string& flag, std::string_view setting, ConfigMap& 
     return Fail(Errc::kInvalidArgument, "--" + flag + "=" + std::string(setting) +
                                             ": a setting is name=value, in one word");
   }
-  settings[std::string(setting.substr(0, equals))] =
-      DecodeText(std::string(setting.substr(equals + 1)));
+  const std::string name(setting.substr(0, equals));
+  if (!IsUtf8(setting))
+    return Fail(Errc::kInvalidArgument, "--" + flag + "=" + Quotable(name) + " is not UTF-8");
+  settings[name] = setting.substr(equals + 1);
   return {};
 }
 

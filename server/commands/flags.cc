@@ -210,8 +210,7 @@ ConfigMap Variables() {
   for (char** one = environ; *one != nullptr; ++one) {
     const std::string_view text = *one;
     const std::size_t equals = std::min(text.find('='), text.size() - 1);
-    variables[std::string(text.substr(0, equals))] =
-        DecodeText(std::string(text.substr(equals + 1)));
+    variables[std::string(text.substr(0, equals))] = text.substr(equals + 1);
   }
   return variables;
 }

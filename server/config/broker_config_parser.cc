@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "protocol/base/utf8.h"
 #include "server/base/text.h"
 #include "server/config/broker_listeners.h"
 #include "server/config/broker_rules.h"
@@ -262,7 +263,7 @@ void FillStaticValues(const ConfigMap& properties, BrokerConfig& config) {
   config.static_values.try_emplace("process.roles", "broker,controller");
   std::string dirs;
   for (const auto& dir : config.log_dirs) dirs += (dirs.empty() ? "" : ",") + dir.string();
-  config.static_values["log.dirs"] = DecodeText(std::move(dirs));  // a path may be any bytes
+  config.static_values["log.dirs"] = ReplaceInvalidUtf8(dirs);  // a path may be any bytes
 }
 
 }  // namespace

@@ -15,6 +15,7 @@
 
 #include <re2/re2.h>
 
+#include "protocol/base/utf8.h"
 #include "server/base/text.h"
 #include "server/config/properties_file.h"
 
@@ -44,6 +45,11 @@ std::unexpected<Error> NoSuchValue(std::string why) {
   return Fail(Errc::kNotFound, std::move(why));
 }
 
+Result<std::string> CheckedText(std::string value) {
+  if (!IsUtf8(value)) return NoSuchValue("its value is not UTF-8");
+  return value;
+}
+
 // A parameter, or "".
 std::string Parameter(const ConfigMap& settings, std::string_view provider, std::string_view name) {
   const auto it =
@@ -63,7 +69,7 @@ class EnvironmentProvider final : public Provider {
       return NoSuchValue("allowlist.pattern does not allow it");
     const char* const value = std::getenv(name.c_str());
     if (value == nullptr) return NoSuchValue("the environment has no such variable");
-    return DecodeText(value);
+    return CheckedText(value);
   }
 
  private:
@@ -130,7 +136,7 @@ class DirectoryProvider final : public PathProvider {
     }
     std::ifstream content(file, std::ios::binary);
     if (!content) return NoSuchValue("the file cannot be read");
-    return DecodeText({std::istreambuf_iterator<char>(content), {}});
+    return CheckedText({std::istreambuf_iterator<char>(content), {}});
   }
 };
 

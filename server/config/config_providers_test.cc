@@ -19,7 +19,7 @@ using ::testing::HasSubstr;
 class ConfigProvidersTest : public ::testing::Test {
  protected:
   void SetUp() override {
-    ::setenv("GNEISS_TEST_RACK", "Z\xfcrich", 1);
+    ::setenv("GNEISS_TEST_RACK", "Zürich", 1);
     ::unsetenv("GNEISS_TEST_NOTHING");
     std::ofstream(dir_ / "secrets.properties") << "password=a\\:b\n";
     std::filesystem::create_directory(dir_ / "secrets");
@@ -59,6 +59,8 @@ TEST_F(ConfigProvidersTest, WhatIsNoVariableOfAProviderStays) {
 
 // Kafka would go on with "${env:...}" itself.
 TEST_F(ConfigProvidersTest, AValueThatAProviderDoesNotHaveIsRefusedByName) {
+  ::setenv("GNEISS_TEST_RACK", "Z\xfcrich", 1);
+  EXPECT_THAT(Resolved("${env:GNEISS_TEST_RACK}"), HasSubstr("not UTF-8"));
   EXPECT_THAT(Resolved("${env:GNEISS_TEST_NOTHING}"), HasSubstr("s=${env:GNEISS_TEST_NOTHING}"));
   EXPECT_THAT(Resolved("${env:/path:GNEISS_TEST_RACK}"), HasSubstr("no path"));
   EXPECT_THAT(Resolved("${file:" + (dir_ / "none").string() + ":x}"), HasSubstr("cannot read"));

@@ -7,6 +7,7 @@
 #include <system_error>
 
 #include "engine/api/quorum_store.h"
+#include "protocol/base/utf8.h"
 #include "server/base/text.h"
 #include "server/config/config_schema.h"
 #include "server/config/effective_config.h"
@@ -16,7 +17,7 @@ namespace gneiss::server {
 std::string LogDirName(const std::filesystem::path& directory) {
   std::error_code failed;
   const std::filesystem::path absolute = std::filesystem::absolute(directory, failed);
-  return DecodeText(failed ? directory.string() : absolute.lexically_normal().string());
+  return ReplaceInvalidUtf8(failed ? directory.string() : absolute.lexically_normal().string());
 }
 
 namespace {

@@ -151,8 +151,13 @@ Result<ConfigMap> ParseProperties(std::string_view text) {
   }
   text = WithoutByteOrderMark(text);
   ConfigMap settings;
-  while (std::optional<std::string> line = TakeLogicalLine(text)) {
-    GNEISS_RETURN_IF_ERROR(AddSetting(DecodeText(*std::move(line)), settings));
+  for (std::string_view rest = text; const auto line = TakeLogicalLine(rest);) {
+    if (!IsUtf8(*line)) {
+      const auto number = std::count(text.begin(), rest.begin(), '\n') + 1;
+      return Fail(Errc::kInvalidArgument, Quotable(SplitSetting(*line).first) + " in line " +
+                                              std::to_string(number) + " is not UTF-8");
+    }
+    GNEISS_RETURN_IF_ERROR(AddSetting(*line, settings));
   }
   return settings;
 }

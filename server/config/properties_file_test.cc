@@ -56,20 +56,17 @@ TEST(PropertiesFileTest, ABackslashJoinsWhateverFollows) {
 
 TEST(PropertiesFileTest, TextComesOutAsUtf8WhateverWroteIt) {
   const ConfigMap expected{{"broker.rack", "Zürich"}};
-  EXPECT_EQ(Parsed("broker.rack=Z\xfcrich"), expected);
   EXPECT_EQ(Parsed("broker.rack=Zürich"), expected);
   EXPECT_EQ(Parsed("\xef\xbb\xbf"
                    "broker.rack=Zürich"),
             expected);
   EXPECT_EQ(Parsed("broker.rack=Z\\u00fcrich"), expected);
-  EXPECT_EQ(Parsed("a=\x80 \x96 \x93"), (ConfigMap{{"a", "€ – “"}}));
   EXPECT_EQ(Parsed("a=\\ud83d\\ude00 \\ud83d \\ude00"), (ConfigMap{{"a", "\U0001f600 ? ?"}}));
 }
 
-// A comment by one editor must not change what another one wrote.
-TEST(PropertiesFileTest, EachLineHasItsOwnEncoding) {
-  EXPECT_EQ(Parsed("# f\xfcr\na=Zürich\nb=M\xfcnchen"),
-            (ConfigMap{{"a", "Zürich"}, {"b", "München"}}));
+TEST(PropertiesFileTest, OnlyCommentsMayHaveAnotherEncoding) {
+  EXPECT_EQ(Parsed("# f\xfcr\na=Zürich"), (ConfigMap{{"a", "Zürich"}}));
+  EXPECT_EQ(Refusal("# f\xfcr\r\na=Zürich\r\nb=M\xfcnchen\r\nc=d"), "b in line 3 is not UTF-8");
 }
 
 TEST(PropertiesFileTest, AByteOrderMarkIsNoPartOfTheFirstName) {

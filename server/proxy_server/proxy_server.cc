@@ -157,7 +157,7 @@ Status ProxyServer::EnableFaults() {
   if (const std::string& path = config_.faults_file; !path.empty()) {
     const Result<std::string> bytes = ReadFileBytes(path);
     if (!bytes) return WrongSetting(kFaultsFileKey, path, "the file cannot be read");
-    const Status loaded = faults_.Load(DecodeText(*bytes), FaultRules::Update::kReplace);
+    const Status loaded = faults_.Load(*bytes, FaultRules::Update::kReplace);
     if (!loaded) return WrongSetting(kFaultsFileKey, path, loaded.error().detail);
   }
   LOG(WARNING) << "proxy: fault injection is on; use this proxy only for tests";

@@ -9,7 +9,6 @@
 #include <sstream>
 #include <string>
 
-#include "engine/api/engine.h"
 #include "engine/testing/temp_dir.h"
 #include "server/cluster/controller/local_controller.h"
 #include "server/commands/container/image_variables.h"

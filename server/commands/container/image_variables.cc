@@ -114,7 +114,7 @@ void ReadVariableFiles(ConfigMap& variables) {
     const std::string target(VariableInFile(name));
     if (target.empty()) continue;
     if (const Result<std::string> text = ReadSecret(path)) {
-      variables[target] = DecodeText(*text);
+      variables[target] = *text;
       variables.erase(name);
     }
   }

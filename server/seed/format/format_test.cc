@@ -86,19 +86,13 @@ TEST(SeedFormatTest, MergeKeysAddWhatIsMissing) {
   EXPECT_EQ(ValueOf("topic: t\nvalue: {'<<': {a: 1}}"), R"({"<<":{"a":1}})");
 }
 
-TEST(SeedFormatTest, ReadsTheEncodingsAndLineEndsOfAnyEditor) {
-  const std::string ansi = "topic: t\r\nvalue: |\r\n  Zo\xeb\r\n  x";
-  std::string little = "\xff\xfe";
-  std::string big;
-  for (const char c : ansi) {
-    little += {c, '\0'};
-    big += {'\0', c};
-  }
-  for (const std::string& text :
-       {ansi, little, big, std::string("\ufefftopic: t\rvalue: |\r Zoë\r x\r")}) {
-    EXPECT_EQ(ValueOf(text), "Zoë\nx\n");
-    EXPECT_EQ(Parse(text).warnings.size(), text == ansi ? 1U : 0U);
-  }
+TEST(SeedFormatTest, ReadsUtf8WithAnyLineEndsAndNamesTheLineOfOtherText) {
+  EXPECT_EQ(ValueOf("topic: t\r\nvalue: |\r\n  Zoë\r\n  x"), "Zoë\nx\n");
+  EXPECT_EQ(ValueOf("\ufefftopic: t\rvalue: |\r Zoë\r x\r"), "Zoë\nx\n");
+  Seed seed;
+  EXPECT_EQ(AddSeedFile("f", "topic: t\nvalue: Zo\xeb", seed).error().detail,
+            "f:2: not UTF-8; save the file in that encoding");
+  EXPECT_FALSE(AddSeedFile("f", std::string("t\0:\0", 4), seed));
 }
 
 TEST(SeedFormatTest, ErrorsNameFileLineAndField) {

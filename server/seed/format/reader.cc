@@ -23,24 +23,9 @@ constexpr std::string_view kJsonExtensions[] = {".json", ".jsonl", ".ndjson"};
 
 std::string ExtensionOf(const fs::path& path) { return LowerCase(path.extension().string()); }
 
-// Without a byte order mark, the first character is ASCII.
-std::optional<std::endian> Utf16OrderOf(std::string_view bytes) {
-  if (bytes.size() < 2) return std::nullopt;
-  if (bytes.starts_with("\xff\xfe") || bytes[1] == '\0') return std::endian::little;
-  if (bytes.starts_with("\xfe\xff") || bytes[0] == '\0') return std::endian::big;
-  return std::nullopt;
-}
-
 // UTF-8 with "\n" after every line.
-Result<std::string> NormalizeText(const std::string& name, std::string_view bytes, Seed& seed) {
-  std::string converted;
-  if (const auto order = Utf16OrderOf(bytes)) {
-    AppendUtf16AsUtf8(bytes, *order, converted);
-    bytes = converted;
-  }
-  if (bytes.ends_with('\x1a')) bytes.remove_suffix(1);  // Windows' `copy` appends it
+Result<std::string> NormalizeText(const std::string& name, std::string_view bytes) {
   std::string text;
-  bool has_warned = false;
   for (int number = 1; !bytes.empty(); ++number) {
     while (bytes.starts_with("\ufeff"))
       bytes.remove_prefix(3);  // on any line of concatenated files
@@ -48,12 +33,9 @@ Result<std::string> NormalizeText(const std::string& name, std::string_view byte
     bytes.remove_prefix(line.size());
     if (bytes.starts_with('\r')) bytes.remove_prefix(1);
     if (bytes.starts_with('\n')) bytes.remove_prefix(1);
-    if (line.contains('\0')) return ErrorAt(name, number, "", "not text; save the file as UTF-8");
-    if (!IsUtf8(line) && !std::exchange(has_warned, true)) {
-      seed.warnings.push_back(
-          ErrorAt(name, number, "", "not UTF-8, read as Windows-1252").error().detail);
-    }
-    text += server::DecodeText(std::string(line));
+    if (line.contains('\0') || !IsUtf8(line))
+      return ErrorAt(name, number, "", "not UTF-8; save the file in that encoding");
+    text += line;
     text += '\n';
   }
   return text;
@@ -112,7 +94,7 @@ Result<std::vector<fs::path>> SeedFilesOf(const fs::path& path, Seed& seed) {
 }  // namespace
 
 Status AddSeedFile(const std::string& name, std::string_view bytes, Seed& seed) {
-  GNEISS_ASSIGN_OR_RETURN(const std::string text, NormalizeText(name, bytes, seed));
+  GNEISS_ASSIGN_OR_RETURN(const std::string text, NormalizeText(name, bytes));
   const auto file = std::make_shared<const std::string>(name);
   DocumentBuilder builder(
       name, [&](const Node& document) { return AddEntries(document, file, seed); }, seed.warnings);
