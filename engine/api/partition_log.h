@@ -71,6 +71,8 @@ struct LogConfig {
   double min_cleanable_dirty_ratio = 0.5;
   std::int64_t flush_messages = std::numeric_limits<std::int64_t>::max();
   std::int64_t flush_ms = std::numeric_limits<std::int64_t>::max();
+  // Besides those two, each append waits for an fsync, unless it has AppendTerms::may_skip_sync.
+  bool syncs_appends = false;
   std::int64_t producer_id_expiration_ms = 86'400'000;
   // An assigned replica is out of the ISR, and has yet to see tombstones and transaction markers:
   // log compaction keeps them beyond delete_retention_ms.
@@ -171,6 +173,7 @@ struct AppendTerms {
   // (KIP-890), which is higher than that of the transaction.
   std::int16_t transaction_version = 0;
   bool sync = false;             // waits for an fsync, whatever flush.messages says
+  bool may_skip_sync = false;    // its producer has not asked for acks=all
   PreparedKeys* keys = nullptr;  // used only during the call
 };
 
@@ -296,7 +299,7 @@ class PartitionLog {
   // Gives the batch its offsets and hands it to the committer: the order of two appends is the
   // order of the two calls. `done` runs exactly once: before Append returns when the batch is
   // refused or a duplicate already committed, else on the committer thread when the batch is
-  // durable to the degree that flush.messages asks for. `done` must not block.
+  // durable to the degree that its LogConfig asks for. `done` must not block.
   // Errors: kOutOfOrderSequence, kFencedProducer, kInvalidTransactionState, kFencedCoordinator,
   // kStorage, kDiskFull, kShuttingDown, kNotFound (the partition was deleted).
   virtual void Append(records::ValidatedBatch batch, const AppendTerms& terms, AppendDone done) = 0;

@@ -57,7 +57,7 @@ struct StateBackup {
   LogStart log_start{};
   std::optional<Tier> tier{};
   EarlierEpochs earlier_epochs{};
-  Offset synced_end{0};  // as of the last clean shutdown: no power cut takes records below it
+  Offset synced_end{0};  // records below it were fsynced, so no power cut takes them
   bool operator==(const StateBackup&) const = default;
 };
 std::string StateBackupsBegin();

@@ -140,9 +140,9 @@ void JointWrite::Enqueue() {
   for (Part& part : parts_) {
     RocksPartitionLog& log = *part.log;
     part.committed = log.WillCommit(part.batch, part.terms.acks);
-    Commit commit = log.MakeCommit(std::move(part.batch), part.marker, *part.admission);
+    Commit commit = log.MakeCommit(std::move(part.batch), part.marker, part.terms, *part.admission);
     commit.batch->family = log.family_;
-    commit.sync = commit.sync || part.terms.sync;
+    part.committed.is_synced = commit.sync;
     if (!log.state_.bound()) log.AddBinding(commit);
     log.NoteFacts(commit);
     commit.done = [](const Status&) {};

@@ -100,9 +100,9 @@ std::optional<Result<AppendResult>> ReplicaLog::TryAppend(records::ValidatedBatc
     }
   }
 
-  const CommittedBatch committed = WillCommit(batch, terms.acks);
-  Commit commit = MakeCommit(std::move(batch), *marker, *admission);
-  commit.sync = commit.sync || terms.sync;
+  CommittedBatch committed = WillCommit(batch, terms.acks);
+  Commit commit = MakeCommit(std::move(batch), *marker, terms, *admission);
+  committed.is_synced = commit.sync;
   commit.append = Commit::Append{shared_from_this(), committed, std::move(done)};
   Submit(std::move(commit));
   return std::nullopt;
@@ -208,7 +208,7 @@ std::optional<Result<AppendResult>> ReplicaLog::AnswerDuplicate(
 
 // Gives the batch its offsets. From here on the state in memory holds it.
 Commit ReplicaLog::MakeCommit(records::ValidatedBatch batch, const Marker& marker,
-                              const Admission& admission) {
+                              const AppendTerms& terms, const Admission& admission) {
   const TimestampMs now = options_.clock->WallMs();
   records::BatchHeader& header = batch.header;
   Commit commit;
@@ -225,7 +225,7 @@ Commit ReplicaLog::MakeCommit(records::ValidatedBatch batch, const Marker& marke
                                .key = format::EncodeBatchKey(header.last_offset()),
                                .header = batch.stamped,
                                .records = std::move(batch.records)};
-  ScheduleSync(header, commit);
+  ScheduleSync(header, terms, commit);
   return commit;
 }
 
@@ -246,9 +246,13 @@ void ReplicaLog::ForgetIdleProducers(TimestampMs now, StateFacts& facts) {
 
 // flush.messages counts records since the last fsync that this partition asked for; the append
 // that reaches it waits for one, as in Kafka. flush.ms makes one happen in time.
-void ReplicaLog::ScheduleSync(const records::BatchHeader& header, Commit& commit) {
+// A follower does not know what its leader was asked for, so it never skips an fsync.
+void ReplicaLog::ScheduleSync(const records::BatchHeader& header, const AppendTerms& terms,
+                              Commit& commit) {
   unsynced_records_ += std::int64_t{header.last_offset_delta} + 1;
-  if (unsynced_records_ >= config_.flush_messages ||
+  const bool may_skip = terms.may_skip_sync && !header.is_transactional();
+  if (terms.sync || (config_.syncs_appends && !may_skip) ||
+      unsynced_records_ >= config_.flush_messages ||
       HasSyncHeader(options_.tp.topic, commit.batch->records.text())) {
     commit.sync = true;
     unsynced_records_ = 0;
@@ -273,6 +277,7 @@ ReplicaLog::Aftermath ReplicaLog::EndCommit(const CommittedBatch& batch, const S
   if (status) {
     CheckContinuesLog(options_.tp, result, log_end_);
     log_end_ = result.last_offset + 1;
+    if (batch.is_synced) synced_end_ = log_end_;
     state_.producers().NoteWritten(log_end_, state_.next_offset());
     RaiseHighWatermark();
     if (replication_ == Replication::kReplicated) aftermath.log_end = log_end_;

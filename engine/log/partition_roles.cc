@@ -291,12 +291,13 @@ Status ReplicaLog::WriteFetched(const records::BatchHeader& header, const Marker
                                .key = format::EncodeBatchKey(header.last_offset()),
                                .header = stamped,
                                .records = std::move(records)};
-  ScheduleSync(header, commit);
+  ScheduleSync(header, AppendTerms(), commit);
   const CommittedBatch committed{.result = {.base_offset = header.base_offset,
                                             .last_offset = header.last_offset(),
                                             .log_start_offset = state_.visible_start().offset},
                                  .bytes = bytes,
-                                 .max_timestamp = header.max_timestamp};
+                                 .max_timestamp = header.max_timestamp,
+ .is_synced = commit.sync};
   write->Begin();
   commit.done = [self = shared_from_this(), committed, write](const Status& status) {
     AppendDone end = [&write](const Result<AppendResult>& result) {

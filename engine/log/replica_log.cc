@@ -35,6 +35,7 @@ void ReplicaLog::Restore(PartitionState stored) {
   // An epoch without records is in memory only, unless it was stored with a new log start offset.
   follows_ ? state_.ForgetEmptyEpochs() : state_.BeginEpoch(role_epoch_);
   log_end_ = state_.next_offset();
+  synced_end_ = std::min(synced_end_, state_.found_end());
   loaded_end_ = std::min(loaded_end_, log_end_);
   earlier_appends_end_ = Offset(0);
   // A damaged disk may have lost either end of the log.

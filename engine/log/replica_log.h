@@ -183,6 +183,7 @@ class ReplicaLog : public PartitionLog,
 
   // A subclass only reads these.
   Offset log_end_ GUARDED_BY(mutex_);  // behind the last committed batch
+  Offset synced_end_ GUARDED_BY(mutex_){0};  // behind the last one that has waited for an fsync
   Offset high_watermark_ GUARDED_BY(mutex_);
   Replication replication_ GUARDED_BY(mutex_);
   bool follows_ GUARDED_BY(mutex_) = false;
@@ -223,10 +224,10 @@ class ReplicaLog : public PartitionLog,
   Status CheckLeads(LeaderEpoch as) const REQUIRES(mutex_);
   DueResponse AnswerDuplicate(const ProducerState::Duplicate& duplicate, Acks acks,
                               AppendDone& done) REQUIRES(mutex_);
-  Commit MakeCommit(records::ValidatedBatch batch, const Marker& marker, const Admission& admission)
+  Commit MakeCommit(records::ValidatedBatch batch, const Marker& marker, const AppendTerms& terms, const Admission& admission)
       REQUIRES(mutex_);
   void ForgetIdleProducers(TimestampMs now, StateFacts& facts) REQUIRES(mutex_);
-  void ScheduleSync(const records::BatchHeader& header, Commit& commit) REQUIRES(mutex_);
+  void ScheduleSync(const records::BatchHeader& header, const AppendTerms& terms, Commit& commit) REQUIRES(mutex_);
   void Committed(const CommittedBatch& batch, const Status& status, AppendDone& done) final
       EXCLUDES(mutex_);
   // What is to be done for a commit that has ended, once the mutex is free.

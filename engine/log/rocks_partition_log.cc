@@ -61,7 +61,7 @@ Status SyncRecoveredSegments(const Family& family, const TopicPartition& tp,
                              const LogConfig& config) {
   const auto segments = family.segments().segments();
   constexpr std::int64_t kNever = std::numeric_limits<std::int32_t>::max();
-  const bool syncs =
+  const bool syncs = config.syncs_appends ||
       std::min(config.flush_messages, config.flush_ms) < kNever || tp.topic == kTopicWithSyncHeader;
   if (segments == nullptr || !syncs) return {};
   for (const auto& segment : *segments) GNEISS_RETURN_IF_ERROR(segment->Sync());
@@ -136,7 +136,8 @@ format::StateBackup RocksPartitionLog::BackUpState() const {
   const MutexLock lock(mutex_);
   return {.log_start = state_.log_start_fact(),
           .tier = state_.tier(),
-          .earlier_epochs = state_.earlier_epochs().value_or(format::EarlierEpochs())};
+          .earlier_epochs = state_.earlier_epochs().value_or(format::EarlierEpochs()),
+ .synced_end = synced_end_};
 }
 
 Status RocksPartitionLog::ReadBackLocked(ProducerCache* replayed) {

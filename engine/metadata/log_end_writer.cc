@@ -103,7 +103,8 @@ Status LogEndWriter::RecordNow(bool are_synced) {
       const LogOffsets now = log->offsets();
       const format::Checkpoint end{.log_end = now.log_end, .high_watermark = now.high_watermark};
       format::StateBackup backup = read_backup_(*log);
-      backup.synced_end = are_synced ? end.log_end : std::min(end.log_end, entry.backup.synced_end);
+      const Offset synced_end = std::max(backup.synced_end, entry.backup.synced_end);
+      backup.synced_end = are_synced ? end.log_end : std::min(end.log_end, synced_end);
       if (end != entry.end) put(format::LogEndKey(ref), format::EncodeLogEnd(end));
       if (backup != entry.backup)
         put(format::StateBackupKey(ref), format::EncodeStateBackup(backup));

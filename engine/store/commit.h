@@ -41,6 +41,7 @@ struct CommittedBatch {
   std::size_t bytes = 0;
   TimestampMs max_timestamp = kNoTimestamp;
   AckCondition ack{};
+  bool is_synced = false;  // and so are all batches before it
 };
 
 // The partition of an append, as the committer sees it. Threads: as Commit::done.

@@ -230,6 +230,14 @@ class TopicValues {
     if (synonyms.empty()) return DefaultValue(*key, layers_).value_or("");
     return std::string(Trim(*synonyms.front().value));
   }
+  // Whether the topic or the broker has been given a value, under any of its names.
+  bool IsStated(std::string_view name) const {
+    const ConfigKey& key = *FindTopicKey(name);
+    const std::vector<ConfigSynonym> synonyms = TopicSynonyms(key, layers_, overrides_);
+    const std::optional<ConfigSynonym> first =
+        synonyms.empty() ? layers_.InsteadOf(key.broker_name) : synonyms.front();
+    return first && first->source != ConfigSource::kDefault;
+  }
   std::int64_t Long(std::string_view name) const { return ConfigInteger(Text(name)); }
   // Of a setting that only the broker has.
   std::int64_t BrokerLong(std::string_view name) const {
@@ -344,6 +352,7 @@ TopicConfig ResolveTopicConfig(const BrokerConfig& broker, const MetadataImage& 
   config.flush_messages = event_topic_long("flush.messages");
   // Kafka lets log.flush.interval.ms be negative: always due.
   config.flush_ms = std::max<std::int64_t>(values.Long("flush.ms"), 0);
+  config.syncs_appends = !values.IsStated("flush.messages") && !values.IsStated("flush.ms");
   config.max_compaction_lag_ms = values.Long("max.compaction.lag.ms");
   config.max_decompressed_message_bytes = values.Int("max.decompressed.message.bytes");
   config.max_message_bytes = values.Int("max.message.bytes");

@@ -287,6 +287,7 @@ std::shared_ptr<Appends> Append(RequestContext& ctx, std::int16_t acks, std::vec
   for (std::size_t i = 0; i < batches.size(); ++i) {
     Batch& batch = batches[i];
     batch.terms.as = batch.partition->leader_epoch;
+    batch.terms.may_skip_sync = acks != kAllReplicas;
     engine::AppendDone done = appends->Slot(i);
     if (may_wait) {
       batch.terms.acks = engine::Acks::kInSync;

@@ -65,6 +65,7 @@ struct TopicConfig {
   std::int64_t delete_retention_ms = 86'400'000;
   std::int64_t flush_messages = kLongMax;
   std::int64_t flush_ms = kLongMax;
+  bool syncs_appends = true;  // neither of these is stated, for the topic or for the broker
   std::int64_t max_compaction_lag_ms = kLongMax;
   std::int32_t max_decompressed_message_bytes = 2'147'483'639;
   std::int32_t max_message_bytes = 1'048'588;
@@ -97,6 +98,9 @@ struct TopicConfig {
   EventConfig events;
   std::int64_t producer_id_expiration_ms =
       86'400'000;  // the broker's; topics have none of their own
+
+  // Whether what is acknowledged with acks=all has been fsynced.
+  bool is_durable() const { return syncs_appends || flush_messages == 1; }
 };
 
 }  // namespace gneiss::server

@@ -51,6 +51,7 @@ class Broker:
         if names and seed is not None:
             raise ValueError("topics cannot be combined with seed: list the topics in the seed")
         flags = [f"--set=num.partitions={partitions}"]
+        flags.append(f"--set=log.flush.interval.messages={2**63 - 1}")  # tests need no fsync
         if schema_registry:
             flags.append("--set=schema.registry.listeners=http://127.0.0.1:0")
         flags += [f"--set={name}={value}" for name, value in (settings or {}).items()]

@@ -17,7 +17,7 @@ bool TransactionSync::IsNeeded(const std::set<TopicPartition>& partitions) {
     const auto [entry, is_new] = is_synced_.try_emplace(tp.topic);
     if (is_new) {
       const auto& overrides = image->Configs(ConfigResourceType::kTopic, tp.topic);
-      entry->second = ResolveTopicConfig(config_, *image, overrides).flush_messages == 1;
+      entry->second = ResolveTopicConfig(config_, *image, overrides).is_durable();
     }
     if (entry->second) return true;
   }
@@ -34,7 +34,7 @@ void TransactionSync::Sync(const std::set<TopicPartition>& partitions,
   PartitionTable::Cursor cursor;
   for (const TopicPartition& tp : partitions) {
     const PartitionPtr led = table_.FindNext(cursor, tp.topic, tp.partition, /*must_lead=*/true);
-    if (led == nullptr || led->config->flush_messages == 1) continue;
+    if (led == nullptr || led->config->is_durable()) continue;
     ++*left;
     led->log->Sync(finish_one);
   }

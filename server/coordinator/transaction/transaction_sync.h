@@ -15,7 +15,7 @@
 namespace gneiss::server {
 
 // TransactionSync decides which transactions have to survive a power cut: those that write to a
-// topic with flush.messages=1. Threads: any.
+// durable topic, even if the internal topics have opted out of fsync. Threads: any.
 class TransactionSync {
  public:
   // All three outlive it.
@@ -23,7 +23,7 @@ class TransactionSync {
       : config_(config), metadata_(metadata), table_(table) {}
 
   bool IsNeeded(const std::set<TopicPartition>& partitions) EXCLUDES(mutex_);
-  // Fsyncs those that this broker leads and that lack flush.messages=1, such as the partition with
+  // Fsyncs those that this broker leads and that are not durable, such as the partition with
   // the transaction's offsets. `done` runs once, on any thread.
   void Sync(const std::set<TopicPartition>& partitions,
             std::move_only_function<void(Status)> done) const;

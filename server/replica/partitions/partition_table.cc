@@ -58,6 +58,7 @@ engine::LogConfig LogConfigOf(const std::string& name, const TopicConfig& topic,
   config.flush_messages = topic.flush_messages;
   config.compression_lag_ms = topic.storage_compression_lag_ms;
   config.flush_ms = topic.flush_ms;
+  config.syncs_appends = topic.syncs_appends;
   config.producer_id_expiration_ms = topic.producer_id_expiration_ms;
   // On followers too: any of them may be the leader when the replica returns.
   config.keeps_tombstones =

@@ -7,7 +7,7 @@ namespace gneiss::server::replication_simulation {
 
 void Disk::Open() {
   engine::LogConfig config;
-  if (world_.syncs_each_batch) config.flush_messages = 1;
+  config.syncs_appends = world_.syncs_each_batch;
   store_->Sync();  // as a start fsyncs the WAL that it finds
   const engine::ReplicaLog::Options options{.tp = {"t", PartitionId(0)},
                                             .topic_id = {},

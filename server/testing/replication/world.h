@@ -63,7 +63,7 @@ struct World {
   Coverage coverage;
   Odds odds;
   bool is_ending = false;  // no more faults, and no new records
-  bool syncs_each_batch = time.OneIn(5);
+  bool syncs_each_batch = time.OneIn(3);
   bool is_compacted = time.OneIn(2);  // which only decides how damage is repaired
   std::vector<Broker*> brokers;
   std::array<std::array<TimePoint, kClients + 1>, kClients + 1> cut_until{};

@@ -41,7 +41,7 @@ class Log {
   virtual ~Log() = default;
 
   // Appends all records, as one batch of at most max.message.bytes, or none. When it returns they
-  // survive the death of the process; with flush.messages=1 also a power cut.
+  // are fsynced, unless flush.messages or flush.ms is set.
   virtual Status Append(const std::vector<Record>& records,
                         std::int64_t* first_offset = nullptr) = 0;
 

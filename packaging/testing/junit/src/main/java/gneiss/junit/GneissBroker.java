@@ -248,6 +248,7 @@ public final class GneissBroker implements AutoCloseable {
         flags.add("--seed=" + writeSeed(directory));
       }
       flags.add("--set=num.partitions=" + partitions);
+      flags.add("--set=log.flush.interval.messages=" + Long.MAX_VALUE); // tests need no fsync
       settings.forEach(setting -> flags.add("--set=" + setting));
       return flags;
     }
