@@ -50,7 +50,7 @@ FOLDERS = {
     "server/broker":
         "registry/rest registry/service "
         "seed set_aside backup remote cluster/migration "
-        "share delay admin/history "
+        "share share/lag delay admin/history "
         "coordinator/share coordinator/runtime coordinator/transaction/state "
         "share/dead_letters internal_client replica/disks replica/health "
         "upstream upstream/offsets upstream/client "
@@ -144,7 +144,8 @@ FOLDERS = {
         "upstream/client cluster/member cluster/controller replica/partitions config metadata "
         "base/loops net/client net/client/calls",
     "server/upstream/forward":
-        "upstream/offsets upstream/client replica/partitions metadata net/client net/client/calls",
+        "upstream/offsets upstream/client replica/partitions config metadata net/client "
+        "net/client/calls",
     "server/upstream/offsets":
         "coordinator/share/state "
         "coordinator/group coordinator/group/offsets coordinator/group/protocol "
@@ -252,7 +253,7 @@ FOLDERS = {
     "engine/key_index": "log state database files rocks format <rocksdb>",
     "engine/verify": "cleaner log state",
     "engine/cleaner": "housekeeping log state database rocks format",
-    "engine/housekeeping": "log database segment files rocks format <rocksdb>",
+    "engine/housekeeping": "log state database segment files rocks format <rocksdb>",
     "engine/snapshot": "store metadata segment files rocks format <rocksdb>",
     "engine/clone": "store database <rocksdb>",
     "engine/log": "store state database rocks format",

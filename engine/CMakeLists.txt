@@ -23,7 +23,8 @@ gneiss_library(gneiss_engine
     log/replica_waits.cc log/rocks_partition_log.cc log/watermark_watchers.cc
     rocks/batch_properties.cc rocks/log_filter.cc rocks/time_marks.cc segment/segment.cc
     segment/segment_index.cc segment/segment_list.cc segment/segment_reads.cc
-    segment/segment_scan.cc state/holes.cc state/leader_epochs.cc state/partition_state.cc
+    segment/segment_scan.cc state/arrival_times.cc
+    state/holes.cc state/leader_epochs.cc state/partition_state.cc
     state/pending_transactions.cc state/producer_cache.cc state/producer_state.cc
     state/stored_producers.cc state/transaction_index.cc store/busy_limit.cc store/committer.cc
     store/disk_guard.cc store/group_batch.cc store/memory_wait.cc store/memtable_memory.cc
@@ -31,7 +32,7 @@ gneiss_library(gneiss_engine
     store/store_counters.cc files/compressed_blocks.cc rocks/compressed_output.cc
     segment/segment_journal.cc segment/segment_directory.cc segment/segment_restore.cc
     store/segment_recovery.cc log/log_recovery.cc store/store_families.cc stores/store_set.cc
-    metadata/log_end_writer.cc rocks_engine.cc
+    metadata/log_end_writer.cc metadata/stored_clock.cc rocks_engine.cc
     key_index/committed_scan.cc key_index/index_write.cc key_index/key_conditions.cc
     key_index/key_store.cc key_index/key_timers.cc log/partition_keys.cc state/key_tail.cc
     key_index/key_entries.cc files/cached_reads.cc rocks/rocksdb_options_file.cc
@@ -53,7 +54,7 @@ gneiss_library(gneiss_engine_cold COLD
     housekeeping/file_check.cc housekeeping/file_rewrite.cc housekeeping/housekeeper.cc
     housekeeping/housekeepers.cc
     housekeeping/log_files.cc housekeeping/merge_plan.cc housekeeping/partition_housekeeper.cc
-    housekeeping/retention_clock.cc housekeeping/retention_plan.cc key_index/key_lookups.cc
+    housekeeping/retention_plan.cc key_index/key_lookups.cc
     key_index/bulk_load.cc
     key_index/rocks_key_index.cc log/earlier_epochs.cc log/inherited_producers.cc log/in_doubt.cc
     log/state_rebuild.cc log/partition_truncation.cc
@@ -111,7 +112,7 @@ gneiss_test(engine_test SLOW
     clone/clone_test.cc
     files/write_timer_test.cc format/format_test.cc
     housekeeping/housekeeper_test.cc housekeeping/merge_plan_test.cc
-    housekeeping/retention_clock_test.cc housekeeping/retention_plan_test.cc
+    housekeeping/retention_plan_test.cc
     log/joint_write_test.cc log/log_size_test.cc log/partition_log_test.cc log/time_lookup_test.cc
     log/watermark_watchers_test.cc
     metadata/metadata_log_test.cc metadata/placement_table_test.cc
@@ -119,6 +120,7 @@ gneiss_test(engine_test SLOW
     rocks/log_filter_test.cc rocks/rocksdb_assumption_test.cc rocks/rocksdb_crc32c_test.cc
     rocks/time_marks_test.cc
     snapshot/snapshot_test.cc
+    state/arrival_times_test.cc
     state/leader_epochs_test.cc state/partition_state_test.cc state/pending_transactions_test.cc
     state/producer_state_test.cc state/transaction_index_test.cc
     store/committer_test.cc store/disk_guard_test.cc store/family_maker_test.cc

@@ -92,7 +92,7 @@ TEST_F(EngineTest, ANewerFormatIsRefusedWithASentence) {
   ASSERT_FALSE(opened.has_value());
   EXPECT_EQ(opened.error().code, Errc::kUnsupportedVersion);
   EXPECT_THAT(opened.error().detail,
-              HasSubstr("has format 4, and this version knows formats up to 3."));
+              HasSubstr("has format 5, and this version knows formats up to 4."));
 }
 
 TEST_F(EngineTest, ADirectoryThatCannotBeMadeIsRefusedWithASentence) {

@@ -2,6 +2,7 @@
 #include "engine/rocks_engine.h"
 
 #include <glog/logging.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <optional>
@@ -18,6 +19,7 @@
 #include "engine/clone/partition_cloner.h"
 #include "engine/files/passing_errors.h"
 #include "engine/format/format.h"
+#include "engine/metadata/stored_clock.h"
 #include "engine/refetch/file_refetch.h"
 #include "engine/set_aside/entry_directory.h"
 #include "engine/snapshot/engine_snapshot.h"
@@ -108,6 +110,17 @@ void CloseSegments(const std::vector<std::shared_ptr<Store>>& stores, TimePoint 
 
 }  // namespace
 
+// When a file was last added to one of its stores. Opening them changes that.
+static std::optional<TimestampMs> LastWriteTime(const DataDirectory& directory) {
+  std::optional<TimestampMs> last;
+  for (const int store : directory.stores()) {
+    struct stat status{};
+    if (::stat(directory.StorePath(store).c_str(), &status) == 0)
+      last = std::max(last, std::optional(TimestampMs{status.st_mtime} * 1000));
+  }
+  return last;
+}
+
 Result<std::unique_ptr<Engine>> Engine::Open(EngineOptions options) {
   return RocksEngine::Open(std::move(options), rocksdb::FileSystem::Default());
 }
@@ -123,8 +136,11 @@ Result<std::unique_ptr<RocksEngine>> RocksEngine::Open(
   }
   GNEISS_ASSIGN_OR_RETURN(auto directories, engine->ClaimDirectories());
   std::size_t stores = 0;
+  std::optional<TimestampMs> written_at;
   for (const LogDirectory& directory : directories) {
-    if (directory.claim != nullptr) stores += directory.claim->stores().size();
+    if (directory.claim == nullptr) continue;
+    stores += directory.claim->stores().size();
+    written_at = std::max(written_at, LastWriteTime(*directory.claim));
   }
   GNEISS_RETURN_IF_ERROR(CheckDescriptors(stores, DescriptorLimit()));
   engine->write_timer_ = std::make_shared<WriteTimer>(file_system, engine->options_.data_dirs);
@@ -132,6 +148,8 @@ Result<std::unique_ptr<RocksEngine>> RocksEngine::Open(
   engine->stores_ = std::make_unique<StoreSet>(engine->options_, std::move(directories),
                                                file_system, *engine->write_timer_);
   GNEISS_RETURN_IF_ERROR(engine->OpenDatabases(file_system));
+  GNEISS_RETURN_IF_ERROR(
+      StoredClock(*engine->metadata_log_, *engine->options_.clock).Restore(written_at));
   // Before the first store is made: a start refuses stores without metadata (found_data.h).
   GNEISS_RETURN_IF_ERROR(SyncDirectory(engine->options_.metadata_dir));
   engine->placements_ = std::make_unique<PlacementTable>(*engine->metadata_log_);
@@ -148,7 +166,8 @@ Result<std::unique_ptr<RocksEngine>> RocksEngine::Open(
   engine->mover_ = std::make_unique<PartitionMover>(*engine->stores_, *engine->move_table_,
                                                     *engine->housekeeper_, *engine->options_.clock);
   engine->log_ends_ = std::make_unique<LogEndWriter>(
-      *engine->metadata_log_, engine->options_.log_end_interval, [](const PartitionLog& log) {
+      *engine->metadata_log_, *engine->options_.clock, engine->options_.log_end_interval,
+      [](const PartitionLog& log) {
         return dynamic_cast<const RocksPartitionLog&>(log).BackUpState();
       });
   GNEISS_RETURN_IF_ERROR(engine->log_ends_->Load());

@@ -1,7 +1,8 @@
 # base <- wire <- {records, messages}
 
 gneiss_library(gneiss_base
-  SOURCES base/base64.cc base/clock.cc base/crc32c.cc base/fragment.cc base/lost_pages.cc
+  SOURCES base/base64.cc base/clock.cc base/crc32c.cc base/fragment.cc base/guarded_clock.cc
+          base/lost_pages.cc
           base/disk_wait.cc base/java_double.cc base/json_string.cc base/process_limits.cc
           base/nearest_name.cc base/pages.cc base/process_memory.cc base/result.cc base/text.cc
           base/page_tables.cc base/unmap.cc base/utf8.cc base/uuid.cc base/worker.cc
@@ -9,7 +10,7 @@ gneiss_library(gneiss_base
 
 gneiss_test(base_test
   SOURCES base/base64_test.cc base/crc32c_test.cc base/process_memory_test.cc base/text_test.cc
-          base/backoff_test.cc base/utf8_test.cc base/worker_test.cc
+          base/backoff_test.cc base/guarded_clock_test.cc base/utf8_test.cc base/worker_test.cc
           base/json_string_test.cc base/utc_text_test.cc
   DEPS gneiss_base)
 

@@ -11,6 +11,7 @@ from harness.clients import ClientCase, KafkaError, KafkaException, Record, Topi
 HOUR_MS = 3_600_000
 SECONDS = 30
 MEGABYTE = 1_000_000
+SHORT = "1000"  # a record ages from its arrival, whatever its timestamp
 UNLIMITED = {"retention.ms": "-1", "retention.bytes": "-1"}
 
 
@@ -18,8 +19,9 @@ class RetentionTest(ClientCase):
     def test_records_older_than_retention_ms_go_when_it_is_set(self):
         topic = self.create_topic("time", config=UNLIMITED)
         self.produce(topic, self.aged(20, hours=2))
-        self.set_config(topic, "retention.ms", str(HOUR_MS))
+        self.set_config(topic, "retention.ms", SHORT)
         self.wait_for_start(topic, 20)
+        self.set_config(topic, "retention.ms", "-1")
         self.assertEqual(self.bounds(topic), (20, 20))
         self.assertEqual(self.produce(topic, numbered(1)), [20])
         self.assertEqual([m.offset() for m in self.read_messages(topic, 1, start=20)], [20])
@@ -29,8 +31,8 @@ class RetentionTest(ClientCase):
         self.produce(kept, self.aged(20, hours=2))
         gone = self.create_topic("old", config=UNLIMITED)
         self.produce(gone, self.aged(20, hours=4))
-        for topic in (kept, gone):
-            self.set_config(topic, "retention.ms", str(3 * HOUR_MS))
+        self.set_config(kept, "retention.ms", str(3 * HOUR_MS))
+        self.set_config(gone, "retention.ms", SHORT)
         self.wait_for_start(gone, 20)
         self.assertEqual(self.bounds(kept), (0, 20))
 
@@ -61,11 +63,11 @@ class RetentionTest(ClientCase):
             "compacted",
             config={
                 "cleanup.policy": "compact",
-                "retention.ms": str(HOUR_MS),
+                "retention.ms": SHORT,
                 "min.cleanable.dirty.ratio": "1",
             },
         )
-        deleted = self.create_topic("deleted", config={"retention.ms": str(HOUR_MS)})
+        deleted = self.create_topic("deleted", config={"retention.ms": SHORT})
         for topic in (compacted, deleted):
             self.produce(topic, [Record(b"v", b"key", (), self.ago(2))])
         self.wait_for_start(deleted, 1)
@@ -83,7 +85,7 @@ class RetentionTest(ClientCase):
         )
 
     def test_reading_what_has_expired_is_out_of_range(self):
-        topic = self.create_topic("range", config={"retention.ms": str(HOUR_MS)})
+        topic = self.create_topic("range", config={"retention.ms": SHORT})
         self.produce(topic, self.aged(3, hours=2))
         self.wait_for_start(topic, 3)
         with self.assertRaises(KafkaException) as raised:

@@ -40,7 +40,7 @@ struct CleanerOptions {
 struct EngineOptions {
   std::vector<std::filesystem::path> data_dirs;  // at least one; stores live below each
   std::filesystem::path metadata_dir;            // holds `metadata/`; usually data_dirs[0]
-  Clock* clock = &Clock::System();
+  const Clock* clock = &Clock::System();
   // With thousands of partitions memtables may grow further, up to the size of the WAL.
   std::size_t memtable_bytes_total = std::size_t{64} << 20;
   std::size_t wal_bytes_total = std::size_t{200} << 20;

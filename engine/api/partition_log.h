@@ -126,6 +126,16 @@ struct RetentionStatus {
   std::int64_t bytes_until_expiry = -1;    // more that retention.bytes lets in; -1: not by that
 };
 
+// Upper bounds for some records: when they first reached a leader, and how long after their
+// timestamps.
+struct Arrival {
+  static constexpr std::int64_t kUnknownLag = std::int64_t{1} << 60;
+
+  TimestampMs time = 0;
+  std::int64_t lag_ms = 0;
+  bool operator==(const Arrival&) const = default;
+};
+
 struct AppendResult {
   Offset base_offset;
   Offset last_offset;
@@ -270,6 +280,11 @@ class PartitionLog {
   // For a replica that is to join those in sync and ends there: what comes behind counts only when
   // it has that, too. False, and nothing is changed, if the high watermark is past it.
   virtual bool HoldAt(LeaderEpoch as, Offset end) = 0;
+
+  // A follower that catches up takes its leader's arrival of the records below `end`, before it
+  // appends them. Otherwise they would count as new.
+  virtual Arrival ArrivalOf(Offset /*begin*/, Offset /*end*/) const { return {}; }
+  virtual void ExpectArrival(LeaderEpoch /*as*/, Offset /*end*/, Arrival /*arrival*/) {}
 
   // Appends batches as a leader has stored them. They follow the log's end; where that log has been
   // compacted there may be gaps. `done` runs once, when all that were taken are written. Errors:

@@ -20,10 +20,11 @@ std::uint64_t Share(std::uint64_t bytes, Offset begin, Offset end, Offset from, 
 }
 
 // Where the first file begins that has dirty records and one that is too young.
-Offset FirstTooYoung(const std::vector<LogFile>& files, Offset first_dirty,
-                     TimestampMs older_than) {
+Offset FirstTooYoung(const std::vector<LogFile>& files, const ArrivalTimes& arrivals,
+                     Offset first_dirty, TimestampMs older_than) {
   for (const LogFile& file : files) {
-    if (file.max_offset >= first_dirty && file.newest > older_than) return file.min_offset;
+    if (file.max_offset >= first_dirty && file.AgeFrom(arrivals) > older_than)
+      return file.min_offset;
   }
   return Offset(std::numeric_limits<std::int64_t>::max());
 }
@@ -71,19 +72,22 @@ CleanableRange Measure(const std::vector<LogFile>& files, Offset log_start, Offs
 
 Result<CleanableRange> FindCleanable(const std::shared_ptr<const Family>& family,
                                      const LogConfig& config, const LogOffsets& offsets,
-                                     Offset first_dirty, TimestampMs now) {
+                                     Offset first_dirty, const ArrivalTimes& arrivals,
+                                     const Clock& clock) {
   // Memory first: what is flushed meanwhile waits for the next look, and is not passed over.
   GNEISS_ASSIGN_OR_RETURN(const MemoryStart memory, FindMemoryStart(family, offsets.log_end));
   LogFiles files;
   GNEISS_RETURN_IF_ERROR(files.Refresh(family));
   Offset to = std::min(offsets.last_stable, memory.base_offset);
   const auto measure_older_than = [&](std::int64_t age_ms) {
-    to = std::min(to, FirstTooYoung(files.files(), first_dirty, now - age_ms));
+    to = std::min(
+        to, FirstTooYoung(files.files(), arrivals, first_dirty, clock.GuardedMs(age_ms) - age_ms));
     return Measure(files.files(), offsets.log_start, first_dirty, to);
   };
   CleanableRange range = config.min_compaction_lag_ms > 0
                              ? measure_older_than(config.min_compaction_lag_ms)
                              : Measure(files.files(), offsets.log_start, first_dirty, to);
+  const TimestampMs now = clock.GuardedMs(config.max_compaction_lag_ms);
   if (range.dirty_bytes > 0 && config.max_compaction_lag_ms < now) {
     GNEISS_ASSIGN_OR_RETURN(range.overdue,
                             IsOverdue(family, range, now - config.max_compaction_lag_ms));

@@ -7,6 +7,7 @@
 #include "engine/api/partition_log.h"
 #include "engine/database/database.h"
 #include "engine/housekeeping/log_files.h"
+#include "protocol/base/clock.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
 
@@ -49,7 +50,8 @@ CleanableRange Measure(const std::vector<LogFile>& files, Offset log_start, Offs
 // is overdue or as much as a segment. Blocks.
 Result<CleanableRange> FindCleanable(const std::shared_ptr<const Family>& family,
                                      const LogConfig& config, const LogOffsets& offsets,
-                                     Offset first_dirty, TimestampMs now);
+                                     Offset first_dirty, const ArrivalTimes& arrivals,
+                                     const Clock& clock);
 
 // Whether log compaction should begin: something is dirty, and more than min.cleanable.dirty.ratio
 // of the bytes or overdue.

@@ -13,7 +13,7 @@
 
 namespace gneiss::engine {
 
-CleanerPool::CleanerPool(const CleanerOptions& options, Clock& clock, Logs logs)
+CleanerPool::CleanerPool(const CleanerOptions& options, const Clock& clock, Logs logs)
     : clock_(clock),
       logs_(std::move(logs)),
       throttle_(options.io_bytes_per_second, clock),
@@ -98,7 +98,7 @@ Result<std::optional<CleanableRange>> CleanerPool::LookAt(RocksPartitionLog& log
   }
   GNEISS_ASSIGN_OR_RETURN(
       const CleanableRange range,
-      FindCleanable(view.family, view.config, offsets, view.first_dirty, clock_.WallMs()));
+      FindCleanable(view.family, view.config, offsets, view.first_dirty, view.arrivals, clock_));
   {
     MutexLock lock(mutex_);
     CleaningStatus& status = *entries_[&log].status;

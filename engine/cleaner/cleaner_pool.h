@@ -32,7 +32,7 @@ class CleanerPool {
   using Logs = std::function<std::vector<std::shared_ptr<RocksPartitionLog>>()>;
 
   // `logs` gives the partitions there are; it is called on the pool's threads.
-  CleanerPool(const CleanerOptions& options, Clock& clock, Logs logs);
+  CleanerPool(const CleanerOptions& options, const Clock& clock, Logs logs);
   ~CleanerPool();  // as Stop
 
   // Takes up other settings: at once, but for a partition that is being cleaned, which keeps the
@@ -81,7 +81,7 @@ class CleanerPool {
       EXCLUDES(mutex_);
   void ForgetDropped() EXCLUDES(mutex_);
 
-  Clock& clock_;
+  const Clock& clock_;
   const Logs logs_;
   Throttle throttle_;
 

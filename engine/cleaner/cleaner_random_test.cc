@@ -69,8 +69,8 @@ class CleanerRandomTest : public testing::CleanerFixture {
   void CleanPartly() {
     Flush();
     const auto view = rocks_log().cleaning_view();
-    const auto range =
-        FindCleanable(view.family, view.config, view.offsets, view.first_dirty, clock_.WallMs());
+    const auto range = FindCleanable(view.family, view.config, view.offsets, view.first_dirty,
+                                     view.arrivals, clock_);
     ASSERT_TRUE(range.has_value());
     Throttle throttle(1e18, clock_);
     StoppingClock clock(clock_, throttle, static_cast<int>(Pick(2)));

@@ -163,7 +163,8 @@ Verdict CleaningJudge::WithoutRecords(const BatchHeader& header, std::string* re
 
 bool CleaningJudge::HorizonHasPassed(const BatchHeader& header) const {
   if (rules_->keeps_tombstones || header.base_offset >= rules_->first_dirty) return false;
-  return header.has_delete_horizon() && header.base_timestamp <= rules_->now;
+  return header.has_delete_horizon() &&
+         header.base_timestamp <= rules_->now - rules_->unconfirmed_ms;
 }
 
 TimestampMs CleaningJudge::NewHorizon() const {

@@ -28,6 +28,7 @@ struct CleaningRules {
   Offset end{};                          // what is at or above it stays
   Offset last_batch = kNoOffset;         // the batch that ends here stays, empty if it must be
   TimestampMs now = 0;                   // the broker's clock when the clean began
+  std::int64_t unconfirmed_ms = 0;       // of the time before that: see Clock::GuardedMs
   std::int64_t delete_retention_ms = 0;  // how long tombstones and spent markers stay
   bool keeps_tombstones = false;         // and markers, beyond that time
   // Those at or above it stay too: the log has not recorded that it is compacted there.

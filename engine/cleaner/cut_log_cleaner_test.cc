@@ -67,8 +67,8 @@ TEST_F(CutLogCleanerTest, NoRecordGoesForANewerOneThatIsCutOffMeanwhile) {
   Put({{"c", "1"}});
   Flush();
   const auto view = rocks_log().cleaning_view();
-  const auto range =
-      FindCleanable(view.family, view.config, view.offsets, view.first_dirty, clock_.WallMs());
+  const auto range = FindCleanable(view.family, view.config, view.offsets, view.first_dirty,
+                                   view.arrivals, clock_);
   ASSERT_TRUE(range.has_value());
   HookClock clock;
   bool is_cut = false;

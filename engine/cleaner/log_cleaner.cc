@@ -170,6 +170,8 @@ Result<LogCleaner::Stats> LogCleaner::Clean(RocksPartitionLog& log, const Cleana
   run.rules.reset(new CleaningRules{.keys = KeyMap(std::min(KeyMap::SlotsFor(offsets), slots_max)),
                                     .end = range.from});
   run.rules->now = clock_.WallMs();
+  run.rules->unconfirmed_ms =
+      std::max<std::int64_t>(run.rules->now - clock_.GuardedMs(view.config.delete_retention_ms), 0);
   run.rules->delete_retention_ms = view.config.delete_retention_ms;
   run.rules->keeps_tombstones = view.config.keeps_tombstones;
   run.rules->first_dirty = range.from;

@@ -43,7 +43,7 @@ class LogCleaner {
     std::size_t pieces_rewritten = 0;
   };
 
-  LogCleaner(std::size_t key_map_bytes, Throttle& throttle, Clock& clock)
+  LogCleaner(std::size_t key_map_bytes, Throttle& throttle, const Clock& clock)
       : key_map_bytes_(key_map_bytes), throttle_(throttle), clock_(clock) {}
 
   // Cleans [range.from, range.to), or its beginning when the keys are too many for the memory.
@@ -68,7 +68,7 @@ class LogCleaner {
 
   const std::size_t key_map_bytes_;
   Throttle& throttle_;
-  Clock& clock_;
+  const Clock& clock_;
 };
 
 }  // namespace gneiss::engine

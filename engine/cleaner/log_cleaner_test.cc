@@ -52,8 +52,8 @@ class LogCleanerTest : public testing::CleanerFixture {
       if (Files() != before) throttle.Stop();
     };
     const auto view = rocks_log().cleaning_view();
-    const auto range =
-        FindCleanable(view.family, view.config, view.offsets, view.first_dirty, clock_.WallMs());
+    const auto range = FindCleanable(view.family, view.config, view.offsets, view.first_dirty,
+                                     view.arrivals, clock_);
     EXPECT_FALSE(LogCleaner(1 << 20, throttle, clock_).Clean(rocks_log(), *range).has_value());
   }
 

@@ -14,7 +14,7 @@ namespace gneiss::engine {
 // Threads: any.
 class Throttle {
  public:
-  Throttle(double bytes_per_second, Clock& clock)
+  Throttle(double bytes_per_second, const Clock& clock)
       : bytes_per_second_(bytes_per_second), clock_(clock) {}
 
   // Forgets what is not paid yet, and wakes who waits for it.
@@ -40,7 +40,7 @@ class Throttle {
   std::chrono::nanoseconds ReserveLocked(std::size_t bytes, TimePoint now) REQUIRES(mutex_);
 
   std::atomic<double> bytes_per_second_;  // written under the mutex
-  Clock& clock_;
+  const Clock& clock_;
   std::atomic<bool> stopped_ = false;
   Mutex mutex_;
   CondVar stop_;

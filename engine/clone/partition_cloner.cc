@@ -111,6 +111,7 @@ Status TakeFact(const format::FactKey& key, std::string_view value, Source& sour
     case FactKind::kProducersAt:
     case FactKind::kHole:
     case FactKind::kEvents:
+    case FactKind::kArrivals:
       return {};
     case FactKind::kTier:
       return Fail(Errc::kInvalidArgument, "A tiered topic cannot be cloned.");
@@ -205,6 +206,7 @@ Result<std::optional<std::string>> FactAt(const format::FactKey& key, const std:
                                           Offset end) {
   switch (key.kind) {
     case FactKind::kLogStart:
+    case FactKind::kArrivals:  // opening the clone truncates them
       return value;
     case FactKind::kCheckpoint:  // of a shutdown that the clone has not seen
     case FactKind::kSegmented:   // the clone is all RocksDB's

@@ -348,6 +348,27 @@ StateFact EventsFact(const PartitionRef& ref) {
   return {FactKeyOf(ref, FactKind::kEvents), NewValue()};
 }
 
+StateFact ArrivalsFact(const PartitionRef& ref, const std::vector<ArrivalRun>& runs) {
+  std::string out = NewValue(1 + runs.size() * sizeof(ArrivalRun));
+  for (const ArrivalRun& run : runs) {
+    for (const std::int64_t number : {run.end.value(), run.first, run.last, run.lag_ms})
+      Put(out, number);
+  }
+  return {FactKeyOf(ref, FactKind::kArrivals), std::move(out)};
+}
+
+Result<std::vector<ArrivalRun>> DecodeArrivals(std::string_view value) {
+  ValueReader in(value);
+  GNEISS_RETURN_IF_ERROR(in.ReadVersion("arrivals"));
+  std::vector<ArrivalRun> runs;
+  while (in.HasMore()) {
+    runs.push_back({Offset(in.Read<std::int64_t>()), in.Read<std::int64_t>(),
+                    in.Read<std::int64_t>(), in.Read<std::int64_t>()});
+  }
+  GNEISS_RETURN_IF_ERROR(in.Finish("arrivals"));
+  return runs;
+}
+
 std::string TierKey(const PartitionRef& ref) { return FactKeyOf(ref, FactKind::kTier); }
 std::string EncodeTier(const Tier& tier) {
   std::string out = EncodeOffset(tier.end);

@@ -29,8 +29,10 @@ namespace gneiss::engine::format {
 // higher number is refused. It rises when an older build would misread what a newer one wrote:
 // 2 brought several stores, of which a build of 1 would serve the first and bring up the partitions
 // of the others empty; 3 brought snapshots of the metadata, without which a build of 2 would find a
-// cluster without topics. A directory of a lower format is taken over as it is.
-inline constexpr int kDirectoryFormat = 3;
+// cluster without topics; 4 brought arrival times, without which a build of 3 would delete records
+// early. A directory of a lower format is taken over as it is.
+inline constexpr int kDirectoryFormat = 4;
+inline constexpr int kFirstFormatWithSnapshots = 3;
 inline constexpr int kFirstFormatWithPlacements = 2;
 inline constexpr char kFormatFile[] = "FORMAT";
 inline constexpr char kReserveFile[] = "reserve";  // space kept for a full disk (disk_guard.h)
@@ -101,6 +103,7 @@ enum class FactKind : std::uint8_t {
   kHole = 11,    // only after damage
   kTier = 12,    // only with tiered storage
   kEvents = 13,  // only with LogConfig::has_event_config
+  kArrivals = 14,
 };
 
 // Whose family it is. The topic's name is not proof: a topic may be deleted and made again.
@@ -172,6 +175,17 @@ Result<Tier> DecodeTier(std::string_view value);
 
 // events: has no body. Releases that do not know the kind leave the partition offline.
 StateFact EventsFact(const PartitionRef& ref);
+
+// arrivals: when the records reached a leader. A run has those from the end of the one before.
+struct ArrivalRun {
+  Offset end;
+  TimestampMs first = 0;
+  TimestampMs last = 0;
+  std::int64_t lag_ms = 0;  // no record has arrived longer after its timestamp
+  bool operator==(const ArrivalRun&) const = default;
+};
+StateFact ArrivalsFact(const PartitionRef& ref, const std::vector<ArrivalRun>& runs);
+Result<std::vector<ArrivalRun>> DecodeArrivals(std::string_view value);
 
 // checkpoint: where the log ended at a clean shutdown. A log that ends before it has lost records.
 struct Checkpoint {

@@ -29,7 +29,7 @@ class DamagedFilesTest : public testing::LogFixture {
     const TimestampMs time = Clock::System().WallMs() - std::chrono::milliseconds(kOld).count();
     for (int i = 0; i < kFiles; ++i) {
       for (int k = 0; k < 3; ++k) {
-        Append(testing::BatchOf({std::string(1000, 'x')}, {}, {time}));
+        AppendAt(time, std::string(1000, 'x'));
       }
       Flush();
     }

@@ -18,7 +18,7 @@ namespace gneiss::engine {
 // is no such partition. Threads: any; Stop comes before the stores stop.
 class FileCompressor {
  public:
-  explicit FileCompressor(Clock& clock) : clock_(clock) {}
+  explicit FileCompressor(const Clock& clock) : clock_(clock) {}
 
   // Until the partition is closed or its config changes. May be repeated.
   void Watch(const std::shared_ptr<RocksPartitionLog>& log) EXCLUDES(mutex_);
@@ -45,7 +45,7 @@ class FileCompressor {
   Status Compress(Partition& partition, const Store& store, const View& view, const LogFile& file);
   void Rest();
 
-  Clock& clock_;
+  const Clock& clock_;
   std::atomic<std::uint64_t> bytes_read_ = 0, bytes_written_ = 0;
   Mutex work_mutex_;  // comes before mutex_
   std::map<format::PartitionRef, Partition> partitions_ GUARDED_BY(work_mutex_);

@@ -171,13 +171,12 @@ std::vector<Housekeeper::Moved> Housekeeper::TakeForeignMoves(
 
 std::vector<Housekeeper::Moved> Housekeeper::MoveLogStarts(
     const std::vector<PartitionHousekeeper*>& keepers) {
-  const TimestampMs now = clock_.Now();
   std::vector<Moved> moves;
   std::vector<std::future<Result<Offset>>> answers(keepers.size());
   std::vector<std::pair<std::size_t, RocksPartitionLog::Move>> started;
   for (std::size_t i = 0; i < keepers.size() && !attention_->stopped(); ++i) {
     PartitionHousekeeper& keeper = *keepers[i];
-    const auto move = keeper.Decide(now, options_.check_interval, counting_);
+    const auto move = keeper.Decide(*options_.clock, options_.check_interval, counting_);
     const std::shared_ptr<RocksPartitionLog> log = move ? keeper.log() : nullptr;
     if (log == nullptr) continue;
     GNEISS_FAULT_POINT("retention.before_move");

@@ -13,7 +13,6 @@
 #include "engine/api/housekeeping_stats.h"
 #include "engine/format/format.h"
 #include "engine/housekeeping/partition_housekeeper.h"
-#include "engine/housekeeping/retention_clock.h"
 #include "engine/log/attention_list.h"
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
@@ -32,7 +31,7 @@ class FileCompressor;
 class Housekeeper {
  public:
   struct Options {
-    Clock* clock = &Clock::System();
+    const Clock* clock = &Clock::System();
     std::chrono::milliseconds check_interval{300'000};
   };
 
@@ -87,7 +86,6 @@ class Housekeeper {
   Keepers keepers_ GUARDED_BY(work_mutex_);
   HousekeepingStats counting_ GUARDED_BY(work_mutex_);
   std::optional<format::PartitionRef> tended_ GUARDED_BY(work_mutex_);  // last, when time was up
-  RetentionClock clock_ GUARDED_BY(work_mutex_){*options_.clock};
 
   mutable Mutex mutex_;
   Arrivals arrivals_ GUARDED_BY(mutex_);

@@ -10,6 +10,7 @@
 
 #include "engine/housekeeping/log_files.h"
 #include "engine/testing/log_fixture.h"
+#include "protocol/base/guarded_clock.h"
 
 namespace gneiss::engine {
 namespace {
@@ -21,7 +22,7 @@ class HousekeeperTest : public testing::LogFixture {
   // One batch of one record, so old.
   Offset AppendAged(std::chrono::milliseconds age, std::size_t bytes = 1000) {
     const TimestampMs time = Clock::System().WallMs() - age.count();
-    return LogFixture::Append(testing::BatchOf({std::string(bytes, 'x')}, {}, {time}));
+    return AppendAt(time, std::string(bytes, 'x'));
   }
   // Three batches in a file of their own.
   void WriteFile(std::chrono::milliseconds age, std::size_t bytes = 1000) {
@@ -180,21 +181,46 @@ TEST_F(HousekeeperTest, WithoutCleanupDeleteOnlyDeletedRecordsGo) {
   EXPECT_EQ(Files().size(), 1u);
 }
 
-// An operator has an hour to set it right, and the disk does not fill up meanwhile.
+// The disk does not fill up until an operator has corrected it.
+TEST_F(HousekeeperTest, ABackfillStaysForTheRetentionAlsoThroughACrash) {
+  Retain(kHourMs);
+  for (const bool crashes : {false, true}) {
+    LogFixture::Append(testing::BatchOf({"from 1970"}, {}, {1000}));
+    Flush();
+    crashes ? Abandon() : Close();
+    Open();
+    LookAtAll();
+    EXPECT_EQ(LogStart(), Offset(0));
+  }
+  shifted_clock_.ahead_ms = 2 * kHourMs;
+  LookAtAll();
+  EXPECT_EQ(LogStart(), Offset(2));
+}
+
+TEST_F(HousekeeperTest, AStartWithAWrongYearDeletesNothing) {
+  WriteFile(kYoung);
+  Retain(kHourMs);
+  Close();
+  shifted_clock_.ahead_ms = 10'000 * kHourMs;
+  for (int start = 0; start < 2; ++start) {
+    const GuardedClock guarded(shifted_clock_);
+    engine_options_.clock = &guarded;
+    Open();
+    LookAtAll();
+    EXPECT_EQ(LogStart(), Offset(0));
+    Close();
+  }
+}
+
 TEST_F(HousekeeperTest, AfterAJumpOfTheClockOnlyRetentionBySizeGoesOn) {
-  class JumpingClock final : public Clock {
-   public:
-    TimestampMs WallMs() const override { return System().WallMs() + ahead_ms; }
-    TimePoint Now() const override { return System().Now(); }
-    std::atomic<std::int64_t> ahead_ms = 0;
-  } clock;
-  engine_options_.clock = &clock;
+  const GuardedClock guarded(shifted_clock_);
+  engine_options_.clock = &guarded;
   Reopen();
   WriteFile(kYoung);
   WriteFile(kYoung);
   Retain(kHourMs);
   LookAtAll();
-  clock.ahead_ms = 24 * kHourMs;
+  shifted_clock_.ahead_ms = 24 * kHourMs;
   LookAtAll();
   LookAtAll();
   EXPECT_EQ(LogStart(), Offset(0));

@@ -48,6 +48,8 @@ void TakeProperties(const rocksdb::TableProperties& table, LogFile& file) {
     return seconds != 0 ? static_cast<TimestampMs>(seconds) * kMsPerSecond : listed;
   };
   file.written_first = or_listed(table.creation_time);
+  if (const TimestampMs second = or_listed(table.file_creation_time); second > 0)
+    file.written_last = second + kMsPerSecond;
   file.is_compressed = table.compression_name == "ZSTD";
   const std::optional<BatchProperties> batches = ReadBatchProperties(table);
   if (!batches) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "engine/database/database.h"
+#include "engine/state/arrival_times.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
 
@@ -20,6 +21,7 @@ struct LogFile {
   Offset max_offset;
   TimestampMs newest = kNoTimestamp;  // the greatest timestamp, else when the file was written
   TimestampMs written_first = 0;      // when the oldest of it was first flushed
+  TimestampMs written_last = kNoTimestamp;  // no record of it has arrived later
   std::int64_t batch_bytes = 0;
   std::int64_t file_bytes = 0;
   bool damaged = false;  // as far as is known: it is not to be rewritten
@@ -28,6 +30,10 @@ struct LogFile {
 
   // What merging and log compaction go by, so that compression does not change their results.
   std::int64_t uncompressed_bytes() const { return is_compressed ? batch_bytes : file_bytes; }
+  // The later of its records' timestamps and their arrival.
+  TimestampMs AgeFrom(const ArrivalTimes& arrivals) const {
+    return arrivals.AgeFrom(min_offset, max_offset + 1, newest, written_last);
+  }
 };
 
 // LogFiles knows the SSTs of one family. It reads the properties of files that it does not know

@@ -74,16 +74,18 @@ bool PartitionHousekeeper::Refresh(const View& view) {
 // ---- Retention ----
 
 std::optional<RocksPartitionLog::Move> PartitionHousekeeper::Decide(
-    TimestampMs now, std::chrono::milliseconds check_interval, HousekeepingStats& stats) {
+    const Clock& clock, std::chrono::milliseconds check_interval, HousekeepingStats& stats) {
   const std::shared_ptr<RocksPartitionLog> log = log_.lock();
   const std::optional<View> view = log != nullptr ? log->GetView() : std::nullopt;
   if (!view) return std::nullopt;
   // Before the files: what is taken over in between would be in neither, and go uncounted.
   const auto segments = view->family->segments().segments();
   if (!Refresh(*view)) return std::nullopt;
+  const TimestampMs now = clock.WallMs();
   RetentionQuestion question = Ask(*log, *view, segments.get(), now);
+  question.now = clock.GuardedMs(view->config.retention_ms);
   RetentionAnswer answer = DecideRetention(question, view->config);
-  if (answer.parts == question.parts.size() && AddMemory(*view, question)) {
+  if (answer.parts == question.parts.size() && AddMemory(*view, now, question)) {
     answer = DecideRetention(question, view->config);
   }
   log->SetForecast({.next_log_start = answer.next_log_start,
@@ -101,10 +103,12 @@ std::optional<RocksPartitionLog::Move> PartitionHousekeeper::Decide(
                                  .is_local = view->uploaded_end.has_value()};
 }
 
-// A timestamp in the future must not keep uploaded records on the local disk (KAFKA-20609).
-static TimestampMs RetentionTime(const RocksPartitionLog::View& view, TimestampMs newest,
-                                 TimestampMs stored_at, TimestampMs now) {
-  return view.uploaded_end && newest > now && stored_at > 0 ? stored_at : newest;
+// From when a part ages. Uploaded records lose nothing if they leave the local disk early, and a
+// timestamp in the future must not keep them there (KAFKA-20609).
+static TimestampMs RetentionTime(const RocksPartitionLog::View& view, const LogFile& part,
+                                 TimestampMs now) {
+  if (!view.uploaded_end) return part.AgeFrom(view.arrivals);
+  return part.newest > now && part.written_first > 0 ? part.written_first : part.newest;
 }
 
 // About the files alone: most logs need no look at what is in memory.
@@ -117,23 +121,22 @@ RetentionQuestion PartitionHousekeeper::Ask(RocksPartitionLog& log, const View& 
   for (const LogFile& file : files_.files()) {
     if (file.max_offset < view.log_start.offset) continue;
     parts_.push_back({.max_offset = file.max_offset,
-                      .newest = RetentionTime(view, file.newest, file.written_first, now),
+                      .newest = RetentionTime(view, file, now),
                       .bytes = VisibleBytes(view, file)});
   }
   files_end_ = files_.end();
-  if (segments != nullptr) AddFullSegments(view, *segments);
+  if (segments != nullptr) AddFullSegments(view, *segments, now);
   return {.parts = parts_,
           .visible_bytes = view.config.retention_bytes >= 0 ? log.size_bytes() : 0,
           .log_start = view.log_start.offset,
           .high_watermark = view.uploaded_end.value_or(view.high_watermark),
-          .now = now,
           .keep_from = view.keep_from};
 }
 
 // A full segment is as good as a file: what expires in it never has to become one. What lies before
 // it and in no file is in a memtable, and may be younger: then all behind the files counts as one.
-void PartitionHousekeeper::AddFullSegments(const View& view,
-                                           const SegmentList::Segments& segments) {
+void PartitionHousekeeper::AddFullSegments(const View& view, const SegmentList::Segments& segments,
+                                           TimestampMs now) {
   for (const auto& segment : segments) {
     if (!segment->closed()) break;
     if (segment->end() <= files_end_) continue;  // RocksDB has taken it over since
@@ -145,10 +148,10 @@ void PartitionHousekeeper::AddFullSegments(const View& view,
     file.min_offset = batches.min_offset;
     file.max_offset = batches.max_offset;
     file.batch_bytes = batches.bytes;
+    file.newest = batches.max_timestamp >= 0 ? batches.max_timestamp
+                                             : std::numeric_limits<TimestampMs>::max();
     parts_.push_back({.max_offset = batches.max_offset,
-                      .newest = batches.max_timestamp >= 0
-                                    ? batches.max_timestamp
-                                    : std::numeric_limits<TimestampMs>::max(),
+                      .newest = RetentionTime(view, file, now),
                       .bytes = VisibleBytes(view, file)});
   }
 }
@@ -167,15 +170,15 @@ std::int64_t PartitionHousekeeper::VisibleBytes(const View& view, const LogFile&
 
 // What is in memory counts as the last part. False when there is nothing, or when it was just
 // written to a file: the next look will find it there.
-bool PartitionHousekeeper::AddMemory(const View& view, RetentionQuestion& question) {
+bool PartitionHousekeeper::AddMemory(const View& view, TimestampMs now,
+                                     RetentionQuestion& question) {
   const Offset from = std::max(files_end_, view.log_start.offset);
   if (from >= view.high_watermark) return false;
   const bool known = memory_ && memory_->from == from && memory_->to == view.high_watermark;
   if (!known) {
     const std::optional<TimestampMs> newest = NewestInMemory(view, from);
     if (!newest) return false;
-    memory_ =
-        Memory{.from = from, .to = view.high_watermark, .newest = *newest, .seen_at = question.now};
+    memory_ = Memory{.from = from, .to = view.high_watermark, .newest = *newest, .seen_at = now};
   }
   std::int64_t bytes = 0;
   for (const LogPart& part : parts_) bytes += part.bytes;
@@ -183,8 +186,13 @@ bool PartitionHousekeeper::AddMemory(const View& view, RetentionQuestion& questi
       view.config.retention_bytes >= 0
           ? question.visible_bytes - bytes
           : CountBytes(view.family, from, view.high_watermark, ReadTier::kMemory);
-  parts_.push_back({.max_offset = view.high_watermark - 1,
-                    .newest = RetentionTime(view, memory_->newest, memory_->seen_at, question.now),
+  const LogFile part{.name = {},
+                     .min_offset = from,
+                     .max_offset = view.high_watermark - 1,
+                     .newest = memory_->newest,
+                     .written_first = memory_->seen_at};
+  parts_.push_back({.max_offset = part.max_offset,
+                    .newest = RetentionTime(view, part, now),
                     .bytes = std::max<std::int64_t>(in_memory, 0)});
   question.parts = parts_;
   return true;

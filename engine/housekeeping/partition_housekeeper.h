@@ -33,7 +33,7 @@ class PartitionHousekeeper {
   // What retention says now, for the caller to carry out. Also sets the partition's forecast, and
   // has data flushed that has been in memory for longer than segment.ms, retention.ms and
   // `check_interval` allow: what is in memory expires only as a whole.
-  std::optional<RocksPartitionLog::Move> Decide(TimestampMs now,
+  std::optional<RocksPartitionLog::Move> Decide(const Clock& clock,
                                                 std::chrono::milliseconds check_interval,
                                                 HousekeepingStats& stats);
 
@@ -67,9 +67,9 @@ class PartitionHousekeeper {
   bool Refresh(const View& view);
   RetentionQuestion Ask(RocksPartitionLog& log, const View& view,
                         const SegmentList::Segments* segments, TimestampMs now);
-  void AddFullSegments(const View& view, const SegmentList::Segments& segments);
+  void AddFullSegments(const View& view, const SegmentList::Segments& segments, TimestampMs now);
   std::int64_t VisibleBytes(const View& view, const LogFile& file);
-  bool AddMemory(const View& view, RetentionQuestion& question);
+  bool AddMemory(const View& view, TimestampMs now, RetentionQuestion& question);
   std::optional<TimestampMs> NewestInMemory(const View& view, Offset from);
   void FlushIfOld(const View& view, TimestampMs now, std::chrono::milliseconds check_interval,
                   HousekeepingStats& stats);

@@ -14,7 +14,7 @@ namespace gneiss::engine {
 // A piece of a log that goes as a whole: an SST, or what is in memtables. Kafka's segment.
 struct LogPart {
   Offset max_offset;
-  TimestampMs newest = kNoTimestamp;  // its greatest timestamp
+  TimestampMs newest = kNoTimestamp;  // the later of its greatest timestamp and its arrival
   std::int64_t bytes = 0;             // visible ones
 };
 

@@ -2,6 +2,7 @@
 // What ReplicaLog does for an append, until it is answered.
 #include <algorithm>
 #include <chrono>
+#include <cstdlib>
 #include <limits>
 #include <string>
 #include <utility>
@@ -38,6 +39,7 @@ constexpr std::int64_t kProducerCheckIntervalMs = 600'000;
 // A follower that catches up meets the producers of days within seconds. It also checks whenever
 // their number has doubled, from this many on.
 constexpr std::size_t kProducersBeforeEarlyCheck = 10'000;
+constexpr std::int64_t kArrivalStoreIntervalMs = 60'000;
 
 }  // namespace
 
@@ -168,8 +170,7 @@ Result<std::optional<ProducerState::Duplicate>> ReplicaLog::CheckProducer(
   // Compaction removes the last batch of an expired producer, so a new replica may know an older
   // one.
   if (!checked && checked.error().code == Errc::kOutOfOrderSequence && config_.cleanup_compact &&
-      ProducerState::IsIdleSince(*producers.Find(batch.producer_id),
-                                 options_.clock->WallMs() - config_.producer_id_expiration_ms)) {
+      ProducerState::IsIdleSince(*producers.Find(batch.producer_id), IdleProducerDeadline())) {
     checked = std::optional<ProducerState::Duplicate>();
   }
   GNEISS_ASSIGN_OR_RETURN(const auto duplicate, std::move(checked));
@@ -215,6 +216,7 @@ Commit ReplicaLog::MakeCommit(records::ValidatedBatch batch, const Marker& marke
   commit.facts = state_.Append(header, marker, now);
   CHECK(!follows_) << "a follower assigns offsets partition=" << options_.tp;
   CHECK_GE(header.leader_epoch, role_epoch_) << "partition=" << options_.tp;
+  NoteArrival(header, std::nullopt, now, commit.facts);
   if (header.has_producer_id()) ForgetIdleProducers(now, commit.facts);
   if (header.is_transactional()) pending_transactions_.End(header.producer_id);
   if (marker) EndTransactionInTail(header.producer_id, marker->type);
@@ -229,9 +231,28 @@ Commit ReplicaLog::MakeCommit(records::ValidatedBatch batch, const Marker& marke
   return commit;
 }
 
+TimestampMs ReplicaLog::IdleProducerDeadline() const {
+  const std::int64_t age_ms = config_.producer_id_expiration_ms;
+  return options_.clock->GuardedMs(age_ms) - age_ms;
+}
+
+// A crash loses the newest arrivals, and their records then count as new.
+void ReplicaLog::NoteArrival(const records::BatchHeader& header, std::optional<Arrival> known,
+                             TimestampMs now, StateFacts& facts) {
+  // Log compaction may remove the record with the greatest timestamp.
+  const TimestampMs oldest = header.has_delete_horizon()
+                                 ? header.max_timestamp
+                                 : std::min(header.base_timestamp, header.max_timestamp);
+  const Arrival own{.time = now, .lag_ms = now - std::clamp<TimestampMs>(oldest, 0, now)};
+  state_.arrivals().Add(header.next_offset(), known.value_or(own), now);
+  if (std::abs(now - arrivals_stored_at_) < kArrivalStoreIntervalMs) return;
+  arrivals_stored_at_ = now;
+  facts.push_back(state_.ArrivalsFact());
+}
+
 void ReplicaLog::ForgetIdleProducers(TimestampMs now, StateFacts& facts) {
   if (state_.producers().is_sweeping()) {
-    SweepColdProducers(now - config_.producer_id_expiration_ms, facts);
+    SweepColdProducers(IdleProducerDeadline(), facts);
     producers_left_ = state_.producers().count();
   }
   const bool has_doubled =
@@ -239,9 +260,10 @@ void ReplicaLog::ForgetIdleProducers(TimestampMs now, StateFacts& facts) {
       state_.producers().count() > std::max(2 * producers_left_, kProducersBeforeEarlyCheck);
   if (!has_doubled && now - producers_checked_ < kProducerCheckIntervalMs) return;
   producers_checked_ = now;
-  state_.ForgetIdleProducers(now - config_.producer_id_expiration_ms, facts);
+  const TimestampMs deadline = IdleProducerDeadline();
+  state_.ForgetIdleProducers(deadline, facts);
   producers_left_ = state_.producers().count();
-  pending_transactions_.ForgetOlderThan(now - config_.producer_id_expiration_ms);
+  pending_transactions_.ForgetOlderThan(deadline);
 }
 
 // flush.messages counts records since the last fsync that this partition asked for; the append

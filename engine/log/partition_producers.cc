@@ -11,7 +11,7 @@ namespace gneiss::engine {
 
 TimestampMs RocksPartitionLog::ProducerDeadline() const {
   const MutexLock lock(mutex_);
-  return options_.clock->WallMs() - config_.producer_id_expiration_ms;
+  return IdleProducerDeadline();
 }
 
 template <class Reader>

@@ -165,6 +165,16 @@ bool ReplicaLog::HasHoleToCut() {
 
 // What lies behind a hole is given up only when a leader sends what is missing: until then this may
 // be the last copy of it.
+Arrival ReplicaLog::ArrivalOf(Offset begin, Offset end) const {
+  const MutexLock lock(mutex_);
+  return state_.arrivals().Of(begin, end);
+}
+
+void ReplicaLog::ExpectArrival(LeaderEpoch as, Offset end, Arrival arrival) {
+  const MutexLock lock(mutex_);
+  expected_ = {as, end, arrival};
+}
+
 void ReplicaLog::AppendFetched(LeaderEpoch as, std::vector<SharedBytes> batches, FetchedDone done) {
   if (HasHoleToCut()) {
     return Truncate(as, offsets().log_end,
@@ -285,6 +295,9 @@ Status ReplicaLog::WriteFetched(const records::BatchHeader& header, const Marker
   const TimestampMs now = options_.clock->WallMs();
   Commit commit;
   commit.facts = state_.Take(header, marker, ProducerTimeOf(header, now));
+  const bool is_known = expected_.epoch == role_epoch_ && header.base_offset < expected_.end;
+  NoteArrival(header, is_known ? std::optional(expected_.arrival) : std::nullopt, now,
+              commit.facts);
   if (header.has_producer_id()) ForgetIdleProducers(now, commit.facts);
   commit.admission = admission;
   commit.batch = Commit::Batch{.family = nullptr,
@@ -297,7 +310,7 @@ Status ReplicaLog::WriteFetched(const records::BatchHeader& header, const Marker
                                             .log_start_offset = state_.visible_start().offset},
                                  .bytes = bytes,
                                  .max_timestamp = header.max_timestamp,
- .is_synced = commit.sync};
+                                 .is_synced = commit.sync};
   write->Begin();
   commit.done = [self = shared_from_this(), committed, write](const Status& status) {
     AppendDone end = [&write](const Result<AppendResult>& result) {

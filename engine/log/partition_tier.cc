@@ -51,7 +51,8 @@ RocksPartitionLog::TierView RocksPartitionLog::GetTierView() const {
           .need = waits ? tier_waits_.need : TierNeed::kNone,
           .cuts = cuts_,
           .end_at_open = end_at_open_,
-          .written_bytes = size_.written()};
+          .written_bytes = size_.written(),
+          .arrivals = state_.arrivals()};
 }
 
 std::vector<format::EpochStart> RocksPartitionLog::EpochStarts() const {

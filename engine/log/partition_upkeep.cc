@@ -28,7 +28,8 @@ std::optional<RocksPartitionLog::View> RocksPartitionLog::GetView() const {
             .high_watermark = high_watermark_,
             .expires = !follows_,
             .cuts = cuts_,
-            .keep_from = KeptFrom()};
+            .keep_from = KeptFrom(),
+            .arrivals = state_.arrivals()};
   if (const auto held = tier_waits_.retention_held_from)
     view.keep_from = std::min(*held, view.keep_from.value_or(*held));
   if (!UsesLocalRetention()) return view;
@@ -124,7 +125,8 @@ RocksPartitionLog::CleaningView RocksPartitionLog::cleaning_view() const {
       .offsets = now,
       .first_dirty = known ? state_.first_dirty() : now.log_start,
       .cuts = cuts_,
-      .keep_from = CleanableEnd()};
+      .keep_from = CleanableEnd(),
+      .arrivals = state_.arrivals()};
 }
 
 std::uint64_t RocksPartitionLog::cuts() const {

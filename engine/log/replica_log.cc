@@ -35,6 +35,13 @@ void ReplicaLog::Restore(PartitionState stored) {
   // An epoch without records is in memory only, unless it was stored with a new log start offset.
   follows_ ? state_.ForgetEmptyEpochs() : state_.BeginEpoch(role_epoch_);
   log_end_ = state_.next_offset();
+  ArrivalTimes& arrivals = state_.arrivals();
+  if (arrivals.end() > log_end_) {  // other records will get these offsets
+    arrivals.TruncateFrom(log_end_);
+    if (CheckThere()) EnqueueUnawaited({state_.ArrivalsFact()});
+  }
+  const TimestampMs now = options_.clock->WallMs();
+  arrivals.Add(log_end_, {.time = now, .lag_ms = Arrival::kUnknownLag}, now);
   synced_end_ = std::min(synced_end_, state_.found_end());
   loaded_end_ = std::min(loaded_end_, log_end_);
   earlier_appends_end_ = Offset(0);

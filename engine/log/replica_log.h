@@ -59,6 +59,8 @@ class ReplicaLog : public PartitionLog,
   Status BecomeFollower(LeaderEpoch epoch) final EXCLUDES(mutex_);
   void ReplicatedTo(LeaderEpoch as, Offset end) final EXCLUDES(mutex_);
   bool HoldAt(LeaderEpoch as, Offset end) final EXCLUDES(mutex_);
+  Arrival ArrivalOf(Offset begin, Offset end) const final EXCLUDES(mutex_);
+  void ExpectArrival(LeaderEpoch as, Offset end, Arrival arrival) final EXCLUDES(mutex_);
   void AppendFetched(LeaderEpoch as, std::vector<SharedBytes> batches, FetchedDone done) override;
   void Truncate(LeaderEpoch as, Offset to, FetchedDone done) final;
   void TruncateFullyAndStartAt(LeaderEpoch as, Offset log_start, FetchedDone done) final;
@@ -133,6 +135,7 @@ class ReplicaLog : public PartitionLog,
   Status CheckOpen() const REQUIRES(mutex_);          // CheckThere, and it is not being truncated
   LogOffsets OffsetsLocked() const REQUIRES(mutex_);  // of the local log
   format::StateFact CheckpointFact() const REQUIRES(mutex_);
+  TimestampMs IdleProducerDeadline() const REQUIRES(mutex_);
   format::StateFact MarksFact() const REQUIRES(mutex_);
   // For a commit without a batch. `done` is taken unless it fails.
   Status EnqueueAwaited(Commit commit, Completion& done) REQUIRES(mutex_);
@@ -182,7 +185,7 @@ class ReplicaLog : public PartitionLog,
   mutable Keys keys_ GUARDED_BY(mutex_);
 
   // A subclass only reads these.
-  Offset log_end_ GUARDED_BY(mutex_);  // behind the last committed batch
+  Offset log_end_ GUARDED_BY(mutex_);        // behind the last committed batch
   Offset synced_end_ GUARDED_BY(mutex_){0};  // behind the last one that has waited for an fsync
   Offset high_watermark_ GUARDED_BY(mutex_);
   Replication replication_ GUARDED_BY(mutex_);
@@ -224,10 +227,13 @@ class ReplicaLog : public PartitionLog,
   Status CheckLeads(LeaderEpoch as) const REQUIRES(mutex_);
   DueResponse AnswerDuplicate(const ProducerState::Duplicate& duplicate, Acks acks,
                               AppendDone& done) REQUIRES(mutex_);
-  Commit MakeCommit(records::ValidatedBatch batch, const Marker& marker, const AppendTerms& terms, const Admission& admission)
-      REQUIRES(mutex_);
+  Commit MakeCommit(records::ValidatedBatch batch, const Marker& marker, const AppendTerms& terms,
+                    const Admission& admission) REQUIRES(mutex_);
+  void NoteArrival(const records::BatchHeader& header, std::optional<Arrival> known,
+                   TimestampMs now, StateFacts& facts) REQUIRES(mutex_);
   void ForgetIdleProducers(TimestampMs now, StateFacts& facts) REQUIRES(mutex_);
-  void ScheduleSync(const records::BatchHeader& header, const AppendTerms& terms, Commit& commit) REQUIRES(mutex_);
+  void ScheduleSync(const records::BatchHeader& header, const AppendTerms& terms, Commit& commit)
+      REQUIRES(mutex_);
   void Committed(const CommittedBatch& batch, const Status& status, AppendDone& done) final
       EXCLUDES(mutex_);
   // What is to be done for a commit that has ended, once the mutex is free.
@@ -282,6 +288,13 @@ class ReplicaLog : public PartitionLog,
   Offset last_stable_ GUARDED_BY(mutex_);
   std::vector<PendingDuplicate> duplicates_ GUARDED_BY(mutex_);
   PendingTransactions pending_transactions_ GUARDED_BY(mutex_);
+  struct ExpectedArrival {
+    LeaderEpoch epoch = kNoLeaderEpoch;
+    Offset end{0};
+    Arrival arrival{};
+  };
+  ExpectedArrival expected_ GUARDED_BY(mutex_);
+  TimestampMs arrivals_stored_at_ GUARDED_BY(mutex_) = options_.clock->WallMs();
   std::int64_t unsynced_records_ GUARDED_BY(mutex_) = 0;
   std::optional<TimePoint> refuses_appends_until_ GUARDED_BY(mutex_);
   TimestampMs producers_checked_ GUARDED_BY(mutex_) = 0;  // when idle ones were last looked for

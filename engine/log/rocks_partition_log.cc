@@ -62,7 +62,8 @@ Status SyncRecoveredSegments(const Family& family, const TopicPartition& tp,
   const auto segments = family.segments().segments();
   constexpr std::int64_t kNever = std::numeric_limits<std::int32_t>::max();
   const bool syncs = config.syncs_appends ||
-      std::min(config.flush_messages, config.flush_ms) < kNever || tp.topic == kTopicWithSyncHeader;
+                     std::min(config.flush_messages, config.flush_ms) < kNever ||
+                     tp.topic == kTopicWithSyncHeader;
   if (segments == nullptr || !syncs) return {};
   for (const auto& segment : *segments) GNEISS_RETURN_IF_ERROR(segment->Sync());
   return {};
@@ -137,7 +138,7 @@ format::StateBackup RocksPartitionLog::BackUpState() const {
   return {.log_start = state_.log_start_fact(),
           .tier = state_.tier(),
           .earlier_epochs = state_.earlier_epochs().value_or(format::EarlierEpochs()),
- .synced_end = synced_end_};
+          .synced_end = synced_end_};
 }
 
 Status RocksPartitionLog::ReadBackLocked(ProducerCache* replayed) {
@@ -430,7 +431,7 @@ bool RocksPartitionLog::WriteCheckpoint(std::move_only_function<void(const Statu
   MutexLock lock(mutex_);
   if (!CheckOpen() || family_ == nullptr) return false;
   Commit commit;
-  commit.facts = {CheckpointFact()};
+  commit.facts = {CheckpointFact(), state_.ArrivalsFact()};
   return EnqueueAwaited(std::move(commit), done).has_value();
 }
 

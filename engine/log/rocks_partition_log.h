@@ -37,7 +37,7 @@ class RocksPartitionLog final : public ReplicaLog, public Recoverable {
     Offset ended_at{0};        // where the log is known to have ended (LogEndWriter)
     Offset high_watermark{0};  // as it was known then
     Replication replication = Replication::kNone;  // at first
-    Clock* clock = &Clock::System();
+    const Clock* clock = &Clock::System();
     std::shared_ptr<AttentionLists> attention = nullptr;  // null: no housekeeper
     RecoveryOptions recovery{};
   };
@@ -81,6 +81,7 @@ class RocksPartitionLog final : public ReplicaLog, public Recoverable {
     std::optional<Offset> keep_from = std::nullopt;
     // With tiered storage `config` has the local retention, which stops here.
     std::optional<Offset> uploaded_end = std::nullopt;
+    ArrivalTimes arrivals{};
   };
   // Nothing when nothing was written yet, or nothing may be done any more.
   std::optional<View> GetView() const EXCLUDES(mutex_);
@@ -112,6 +113,7 @@ class RocksPartitionLog final : public ReplicaLog, public Recoverable {
     Offset first_dirty;
     std::uint64_t cuts = 0;
     std::optional<Offset> keep_from = std::nullopt;
+    ArrivalTimes arrivals{};
   };
   CleaningView cleaning_view() const EXCLUDES(mutex_);
   std::vector<format::AbortedTxn> AbortedBelow(Offset end) const EXCLUDES(mutex_);
@@ -178,6 +180,7 @@ class RocksPartitionLog final : public ReplicaLog, public Recoverable {
     std::uint64_t cuts = 0;
     Offset end_at_open;
     std::int64_t written_bytes = 0;  // since Open
+    ArrivalTimes arrivals{};
   };
   TierView GetTierView() const EXCLUDES(mutex_);
   // See format::LossMarkerKey.

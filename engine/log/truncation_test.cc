@@ -88,7 +88,7 @@ class TruncationTest : public ::testing::TestWithParam<std::size_t> {
       const auto key = format::DecodeFactKey(it->key().ToStringView());
       std::string value = it->value().ToString();
       if (key->kind == format::FactKind::kCut || key->kind == format::FactKind::kProducersAt ||
-          key->kind == format::FactKind::kCheckpoint) {
+          key->kind == format::FactKind::kCheckpoint || key->kind == format::FactKind::kArrivals) {
         continue;
       }
       if (key->kind == format::FactKind::kProducer) {

@@ -13,11 +13,12 @@
 
 namespace gneiss::engine {
 
-LogEndWriter::LogEndWriter(RocksMetadataLog& metadata, std::chrono::milliseconds interval,
-                           ReadBackup read_backup)
+LogEndWriter::LogEndWriter(RocksMetadataLog& metadata, const Clock& clock,
+                           std::chrono::milliseconds interval, ReadBackup read_backup)
     : metadata_(metadata),
       interval_(interval),
       read_backup_(read_backup),
+      clock_(metadata, clock),
       thread_([this] { Run(); }) {}
 
 LogEndWriter::~LogEndWriter() { Stop(); }
@@ -90,6 +91,7 @@ void LogEndWriter::Forget(const format::PartitionRef& ref) {
 
 Status LogEndWriter::RecordNow(bool are_synced) {
   MutexLock recording(record_mutex_);
+  GNEISS_RETURN_IF_ERROR(are_synced ? clock_.Save() : clock_.SaveIfDue());
   rocksdb::WriteBatch batch;
   const auto put = [&batch](const std::string& key, const std::string& value) {
     batch.Put(key, value).PermitUncheckedError();  // it cannot be too large

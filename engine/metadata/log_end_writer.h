@@ -10,6 +10,7 @@
 #include "engine/format/damage_format.h"
 #include "engine/format/format.h"
 #include "engine/metadata/rocks_metadata_log.h"
+#include "engine/metadata/stored_clock.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
@@ -29,8 +30,8 @@ class LogEndWriter {
  public:
   using ReadBackup = format::StateBackup (*)(const PartitionLog&);
 
-  // `metadata` outlives it.
-  LogEndWriter(RocksMetadataLog& metadata, std::chrono::milliseconds interval,
+  // It saves the state of `clock` too. Both references outlive it.
+  LogEndWriter(RocksMetadataLog& metadata, const Clock& clock, std::chrono::milliseconds interval,
                ReadBackup read_backup);
   ~LogEndWriter();  // as Stop
   LogEndWriter(const LogEndWriter&) = delete;
@@ -65,6 +66,7 @@ class LogEndWriter {
   const std::chrono::milliseconds interval_;
   const ReadBackup read_backup_;
   Mutex record_mutex_;  // one at a time records
+  StoredClock clock_ GUARDED_BY(record_mutex_);
   mutable Mutex mutex_;
   CondVar wake_;
   std::map<format::PartitionRef, Entry> entries_ GUARDED_BY(mutex_);

@@ -32,7 +32,7 @@ constexpr std::chrono::milliseconds kMoverPause{50};
 }  // namespace
 
 PartitionMover::PartitionMover(StoreSet& stores, MoveTable& table, Housekeepers& housekeeper,
-                               Clock& clock)
+                               const Clock& clock)
     : stores_(stores),
       table_(table),
       housekeeper_(housekeeper),

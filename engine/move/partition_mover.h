@@ -34,7 +34,7 @@ namespace gneiss::engine {
 class PartitionMover {
  public:
   // All outlive it.
-  PartitionMover(StoreSet& stores, MoveTable& table, Housekeepers& housekeeper, Clock& clock);
+  PartitionMover(StoreSet& stores, MoveTable& table, Housekeepers& housekeeper, const Clock& clock);
   ~PartitionMover();  // as Stop
   PartitionMover(const PartitionMover&) = delete;
   PartitionMover& operator=(const PartitionMover&) = delete;
@@ -99,7 +99,7 @@ class PartitionMover {
   StoreSet& stores_;
   MoveTable& table_;
   Housekeepers& housekeeper_;
-  Clock& clock_;
+  const Clock& clock_;
   Throttle throttle_;
 
   Mutex places_mutex_;

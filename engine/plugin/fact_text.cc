@@ -8,6 +8,7 @@
 #include "engine/format/format.h"
 #include "engine/plugin/batch_text.h"
 #include "protocol/base/shared_bytes.h"
+#include "protocol/base/text.h"
 
 namespace gneiss::engine {
 namespace {
@@ -55,6 +56,8 @@ std::string FactKeyText(const FactKey& key) {
       return partition + " tier";
     case FactKind::kEvents:
       return partition + " events";
+    case FactKind::kArrivals:
+      return partition + " arrivals";
     case FactKind::kSegmented:
       return partition + " segmented";
     case FactKind::kCut:
@@ -126,6 +129,14 @@ std::string FactText(const FactKey& key, std::string_view value) {
       return Words<Offset>(format::DecodeHole(value), OffsetText);
     case FactKind::kEvents:
       return "true";
+    case FactKind::kArrivals:
+      return Words<std::vector<format::ArrivalRun>>(
+          format::DecodeArrivals(value), [](const auto& runs) {
+            return Join(runs, "; ", [](const format::ArrivalRun& run) {
+              return "end=" + OffsetText(run.end) + " first=" + std::to_string(run.first) +
+                     " last=" + std::to_string(run.last) + " lag_ms=" + std::to_string(run.lag_ms);
+            });
+          });
     case FactKind::kTier:
       return Words<format::Tier>(format::DecodeTier(value), [](const auto& tier) {
         return "log_start=" + OffsetText(tier.log_start.offset) + " end=" + OffsetText(tier.end);

@@ -113,6 +113,7 @@ class StoreRebinding {
       case FactKind::kFirstDirty:
       case FactKind::kCut:
       case FactKind::kEvents:
+      case FactKind::kArrivals:
         return true;
       case FactKind::kProducer: {
         GNEISS_ASSIGN_OR_RETURN(const ProducerId id, format::DecodeProducerKey(fact.rest));

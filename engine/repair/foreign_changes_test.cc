@@ -74,6 +74,7 @@ TEST_F(ForeignChangesTest, AnSstWithoutOurPropertiesExpires) {
   Open();
   config_.retention_ms = 3'600'000;
   log_->SetConfig(config_);
+  shifted_clock_.ahead_ms = 2 * config_.retention_ms;
   for (int look = 0; look < 3; ++look) engine_->housekeeper().LookAtAll();
   EXPECT_EQ(log_->offsets().log_start, Offset(1));
   EXPECT_EQ(engine_->housekeeper().stats().merges, 1u);

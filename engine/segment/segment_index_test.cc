@@ -94,6 +94,7 @@ TEST_F(SegmentIndexTest, RetentionDoesNotReadTheBatchesOfAnOpenSegment) {
   constexpr std::streamoff kMaxTimestampAt = 35;
   Overwrite(SegmentsDir() / open->file().Name(),
             static_cast<std::streamoff>(open->At(0).value()->at) + kMaxTimestampAt);
+  shifted_clock_.ahead_ms = 1000;
   engine_->housekeeper().LookAtAll();
   EXPECT_EQ(log_->offsets().log_start, Offset(3));
 }

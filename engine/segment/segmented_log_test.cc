@@ -37,6 +37,7 @@ class SegmentedLogTest : public testing::SegmentedFixture {
     auto newest = FactKind::kLogStart;
     for (it->Seek("\x02"); it->Valid() && it->key().starts_with("\x02"); it->Next()) {
       const auto key = format::DecodeFactKey(it->key().ToStringView());
+      if (key && key->kind == FactKind::kArrivals) continue;  // every log has them
       EXPECT_TRUE(key.has_value()) << it->key().ToString(/*hex=*/true);
       if (key) newest = std::max(newest, key->kind);
     }

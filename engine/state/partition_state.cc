@@ -180,6 +180,11 @@ void PartitionState::WriteProducersDown(std::size_t bytes_taken, StateFacts& fac
   if (remembered_.empty() || remembered_.back() < next_offset_) remembered_.push_back(next_offset_);
 }
 
+format::StateFact PartitionState::ArrivalsFact() {
+  arrivals_.ForgetBelow(visible_start().offset);
+  return format::ArrivalsFact(ref_, arrivals_.runs());
+}
+
 StateFacts PartitionState::CutAt(Offset end, const ProducersThen& producers) const {
   StateFacts facts;
   for (const auto& [id, fact] : producers) {
@@ -198,6 +203,9 @@ StateFacts PartitionState::CutAt(Offset end, const ProducersThen& producers) con
   for (const format::AbortedTxn& txn : transactions_.AbortedIn(end, kEndless)) {
     facts.push_back(Erase(format::AbortedTxnKey(ref_, txn.last_offset, txn.producer_id)));
   }
+  ArrivalTimes arrivals = arrivals_;
+  arrivals.TruncateFrom(end);
+  facts.push_back(format::ArrivalsFact(ref_, arrivals.runs()));
   if (hole_ && end <= *hole()) facts.push_back(Erase(format::HoleKey(ref_)));
   if (tier_ && end <= tier_->log_start.offset) {
     facts.push_back(Erase(format::TierKey(ref_)));
@@ -445,6 +453,11 @@ Status PartitionState::TakeFact(std::string_view key_text, std::string_view valu
     }
     case FactKind::kHole: {
       GNEISS_ASSIGN_OR_RETURN(hole_, format::DecodeHole(value));
+      return {};
+    }
+    case FactKind::kArrivals: {
+      GNEISS_ASSIGN_OR_RETURN(auto runs, format::DecodeArrivals(value));
+      arrivals_ = ArrivalTimes(std::move(runs));
       return {};
     }
     case FactKind::kEvents:

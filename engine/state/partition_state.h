@@ -11,6 +11,7 @@
 
 #include "engine/database/database.h"
 #include "engine/format/format.h"
+#include "engine/state/arrival_times.h"
 #include "engine/state/leader_epochs.h"
 #include "engine/state/producer_cache.h"
 #include "engine/state/transaction_index.h"
@@ -73,6 +74,9 @@ class PartitionState {
   ProducerCache& producers() { return producers_; }
   const ProducerCache& producers() const { return producers_; }
   const LeaderEpochs& epochs() const { return epochs_; }
+  ArrivalTimes& arrivals() { return arrivals_; }
+  const ArrivalTimes& arrivals() const { return arrivals_; }
+  format::StateFact ArrivalsFact();
   TransactionIndex& transactions() { return transactions_; }
   const TransactionIndex& transactions() const { return transactions_; }
 
@@ -166,6 +170,7 @@ class PartitionState {
   ProducerCache producers_;
   TransactionIndex transactions_;
   LeaderEpochs epochs_;
+  ArrivalTimes arrivals_;
   std::optional<format::Checkpoint> checkpoint_;  // as loaded
   std::optional<format::Cut> cut_;
   std::optional<Offset> hole_;

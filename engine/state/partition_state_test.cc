@@ -85,7 +85,8 @@ TEST(PartitionStateTest, ACutTakesBackWhatLiesBehindIt) {
   state.BeginEpoch(LeaderEpoch(2));
   state.Append(second, std::nullopt, 1000);
   const StateFacts facts = state.CutAt(Offset(2), {{ProducerId(8), std::nullopt}});
-  ASSERT_EQ(facts.size(), 2u);
+  ASSERT_EQ(facts.size(), 3u);
+  EXPECT_EQ(KindOf(facts[2]), format::FactKind::kArrivals);
   EXPECT_EQ(facts[0].key, format::ProducerKey(kRef, ProducerId(8)));
   EXPECT_EQ(facts[1].key, format::LeaderEpochKey(kRef, LeaderEpoch(2)));
   EXPECT_FALSE(facts[0].value || facts[1].value);

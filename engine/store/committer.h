@@ -35,7 +35,7 @@ namespace gneiss::engine {
 struct CommitterOptions {
   std::size_t queue_bytes_max = std::size_t{256} << 20;
   std::size_t group_bytes_max = std::size_t{1} << 20;  // beyond it joining gains nothing
-  Clock* clock = &Clock::System();
+  const Clock* clock = &Clock::System();
   std::shared_ptr<DiskGuard> disk = nullptr;               // that of the volume; may be none
   std::shared_ptr<const MemtableMemory> memory = nullptr;  // of all stores; may be none
   // Called on the committer's thread when writing is possible again after a full disk, before new

@@ -46,7 +46,7 @@ struct StoreOptions {
   std::function<void(const format::PartitionRef&)> on_erased = nullptr;
   SegmentOptions segments{.busy_bytes = 0};
   std::shared_ptr<MemtableMemory> memory = nullptr;  // of all stores; may be none
-  Clock* clock = &Clock::System();
+  const Clock* clock = &Clock::System();
   bool is_alone = false;                             // its data directory is the only one
   bool was_repaired = false;                         // just now
   std::shared_ptr<DiskGuard> disk;                   // that of the data directory; may be none

@@ -29,7 +29,7 @@ Result<std::unique_ptr<DataDirectory>> ClaimStoppedDirectory(const std::filesyst
                                      format::kFormatFile + ".");
   }
   GNEISS_ASSIGN_OR_RETURN(auto claim, DataDirectory::Claim(path));
-  if (claim->format() == format::kDirectoryFormat) return claim;
+  if (claim->format() >= format::kFirstFormatWithSnapshots) return claim;
   return Fail(Errc::kUnsupportedVersion,
               path.string() + " has an older format: start the broker once.");
 }

@@ -13,6 +13,7 @@ LogFixture::LogFixture(std::shared_ptr<rocksdb::FileSystem> file_system)
     : topic_id_(Uuid::Random()), file_system_(std::move(file_system)) {
   // A slow machine must not make a difference to what a power cut leaves.
   engine_options_.log_end_interval = std::chrono::hours(1);
+  engine_options_.clock = &shifted_clock_;
   engine_options_.segments = SegmentsOfThisRun();
   Open();
 }
@@ -35,6 +36,14 @@ Values LogFixture::ReadFrom(Offset from) const {
                         .upper_bound = Offset(std::numeric_limits<std::int64_t>::max())});
   EXPECT_TRUE(view.has_value()) << view.error().detail;
   return view ? ValuesOf(*view) : Values{"unreadable"};
+}
+
+Offset LogFixture::AppendAt(TimestampMs time, const std::string& value) {
+  const std::int64_t was =
+      shifted_clock_.ahead_ms.exchange(std::min<std::int64_t>(time - Clock::System().WallMs(), 0));
+  const Offset offset = Append(BatchOf({value}, {}, {time}));
+  shifted_clock_.ahead_ms = was;
+  return offset;
 }
 
 void LogFixture::OpenEngine() {

@@ -9,6 +9,7 @@
 
 #include "engine/rocks_engine.h"
 #include "engine/testing/batches.h"
+#include "engine/testing/manual_clock.h"
 #include "engine/testing/temp_dir.h"
 
 namespace gneiss::engine::testing {
@@ -28,6 +29,8 @@ class LogFixture : public ::testing::Test {
   // The base offset; a failure fails the test.
   Offset Append(const Values& values, const From& from = {});
   Offset Append(records::ValidatedBatch batch);
+  // One record that has arrived at its timestamp, unless that is in the future.
+  Offset AppendAt(TimestampMs time, const std::string& value);
   std::future<Result<AppendResult>> StartAppend(records::ValidatedBatch batch) {
     return testing::StartAppend(*log_, std::move(batch));
   }
@@ -51,6 +54,7 @@ class LogFixture : public ::testing::Test {
   rocksdb::ColumnFamilyHandle* family() const;
   Store& store() const { return *engine_->stores().front(); }
 
+  ShiftedClock shifted_clock_;  // the engine's, unless engine_options_ names another
   TempDir dir_;
   TopicPartition tp_{"orders", PartitionId(0)};
   Uuid topic_id_;

@@ -22,4 +22,13 @@ class ManualClock final : public Clock {
   std::atomic<TimestampMs> wall_ms_;
 };
 
+// The system's clock, unguarded, and so many milliseconds ahead. Threads: any.
+class ShiftedClock final : public Clock {
+ public:
+  TimestampMs WallMs() const override { return System().WallMs() + ahead_ms; }
+  TimePoint Now() const override { return System().Now(); }
+
+  std::atomic<std::int64_t> ahead_ms = 0;
+};
+
 }  // namespace gneiss::engine::testing

@@ -102,7 +102,7 @@ TEST_F(BucketOwnerTest, OnlyARecordedDeletionPurgesAndOnlyAfterTheDelay) {
   const auto objects_after = [this](std::int64_t ms) {
     EXPECT_TRUE(Publish());
     clock_.Advance(ms);
-    EXPECT_TRUE(writer_->Purge(clock_.WallMs()));
+    EXPECT_TRUE(writer_->Purge(clock_));
     return Objects().size();
   };
   update_.content.topics.clear();

@@ -58,12 +58,13 @@ Status CatalogWriter::Publish(const CatalogUpdate& update, TimestampMs now) {
 }
 
 // An upload may still end during a purge, so a topic stays until a later listing is empty.
-Status CatalogWriter::Purge(TimestampMs now) {
+Status CatalogWriter::Purge(const Clock& clock) {
   const TimePoint deadline = Clock::System().Now() + kPurgeTurn;
   const auto stored = owner_.catalog();
   for (const auto& [id, topic] : stored->catalog.content.topics) {
     if (topic.deleted_at == kNoTimestamp) continue;
-    if (now - topic.deleted_at < delete_delay_(id, topic).count()) continue;
+    const std::int64_t delay_ms = delete_delay_(id, topic).count();
+    if (clock.GuardedMs(delay_ms) - topic.deleted_at < delay_ms) continue;
     const std::string prefix = TopicPrefix(topic.name, id);
     GNEISS_ASSIGN_OR_RETURN(auto keys, store_.List(prefix));
     GNEISS_RETURN_IF_ERROR(owner_.Verify());

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "engine/tier/bucket_owner.h"
+#include "protocol/base/clock.h"
 
 namespace gneiss::engine::tier {
 
@@ -21,7 +22,7 @@ class CatalogWriter {
   // kWouldBlock: the catalog has newer metadata.
   Status Publish(const CatalogUpdate& update, TimestampMs now);
   // Works for some seconds at most. A later Publish forgets the topics that were found empty.
-  Status Purge(TimestampMs now);
+  Status Purge(const Clock& clock);
   // The next Publish reads the catalog and its copy, and repairs them.
   void Invalidate() { is_current_ = false; }
 

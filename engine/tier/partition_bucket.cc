@@ -81,7 +81,8 @@ Status PartitionBucket::MarkReplaced(const RemoteObject& object) {
 }
 
 bool PartitionBucket::IsPastDelay(const DroppedObject& dropped) const {
-  return std::max<TimestampMs>(rules_.now - dropped.dropped_at, 0) >= rules_.delete_delay.count();
+  return std::max<TimestampMs>(rules_.guarded_now - dropped.dropped_at, 0) >=
+         rules_.delete_delay.count();
 }
 
 Status PartitionBucket::PurgeDropped() {

@@ -51,6 +51,7 @@ class PartitionBucket {
   struct Rules {
     TimestampMs now = 0;
     std::chrono::milliseconds delete_delay = std::chrono::milliseconds::max();
+    TimestampMs guarded_now = now;  // Clock::GuardedMs for that delay
   };
   void SetRules(const Rules& rules) { rules_ = rules; }
   TimestampMs now() const { return rules_.now; }

@@ -73,16 +73,14 @@ void PartitionTasks::Schedule(bool is_due) {
 
 std::optional<Result<bool>> PartitionTasks::RunTurn(
     Task& task, const std::function<Result<bool>(TimestampMs)>& work) {
-  TimestampMs now = 0;
   {
     const MutexLock lock(mutex_);
     if (copiers_.is_stopping() || std::exchange(task.is_running, true)) return std::nullopt;
     task.partition->SetPolicy(task.policy);
-    now = clock_.Now();
   }
   const auto view = task.log->GetTierView();
   const bool was_attached = services_.owner.is_attached();  // or the catalog's error says why
-  Result<bool> result = work(now);
+  Result<bool> result = work(Clock::System().WallMs());
   if (!result && was_attached && !copiers_.is_stopping() &&
       result.error().code != Errc::kNotLeader) {
     LOG_EVERY_T(ERROR, 10) << "tiered storage: a partition waits partition="
@@ -199,7 +197,7 @@ std::vector<PartitionBackup> PartitionTasks::Serve(
     if (order->result && !*order->result) backup.problem = order->result->error().detail;
     if (order->result && *order->result && !request.producers.empty()) backup.problem.clear();
     if (backup.problem.empty() && backup.stored.end >= backup.log_end)
-      backup.complete_at = clock_.Now();
+      backup.complete_at = Clock::System().WallMs();
   }
   return backups;
 }

@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "engine/housekeeping/retention_clock.h"
 #include "engine/tier/tiered_partition.h"
 #include "protocol/base/worker.h"
 
@@ -75,7 +74,6 @@ class PartitionTasks {
 
   const TieredPartition::Services services_;
   mutable Mutex mutex_;
-  RetentionClock clock_ GUARDED_BY(mutex_){Clock::System()};
   std::map<std::pair<const RocksPartitionLog*, RemoteRole>, TaskPtr> tasks_ GUARDED_BY(mutex_);
 
   Worker copiers_;

@@ -7,7 +7,6 @@
 #include <glog/logging.h>
 
 #include "engine/api/remote_tier.h"
-#include "engine/housekeeping/retention_clock.h"
 #include "engine/tier/broker_reports.h"
 #include "engine/tier/catalog_writer.h"
 #include "engine/tier/metered_store.h"
@@ -74,7 +73,8 @@ class TierScheduler final : public RemoteTier {
     if (owner_.Follow(options_.host->membership()) && !owner_.has_bucket() &&
         !owner_.is_detached()) {
       GNEISS_ASSIGN_OR_RETURN(const auto update, options_.host->PendingCatalog());
-      Status attached = update ? writer_.Publish(*update, clock_.Now()) : owner_.Refresh();
+      Status attached =
+          update ? writer_.Publish(*update, Clock::System().WallMs()) : owner_.Refresh();
       if (!attached && attached.error().code == Errc::kInvalidArgument) return attached;
     }
     Follow();
@@ -186,7 +186,8 @@ class TierScheduler final : public RemoteTier {
       writer_.Invalidate();
       check_due_ = now + CheckIntervalOf(options_);
     }
-    GNEISS_RETURN_IF_ERROR(update ? writer_.Publish(*update, clock_.Now()) : Status(head));
+    GNEISS_RETURN_IF_ERROR(update ? writer_.Publish(*update, Clock::System().WallMs())
+                                  : Status(head));
     if (!was_attached && owner_.is_attached()) {
       has_just_attached_ = true;
       scheduler_->Wake();
@@ -204,7 +205,7 @@ class TierScheduler final : public RemoteTier {
     if (!update) return {};
     Status noted = options_.host->OnCatalog(owner_.owner(), update->deleted);
     const MutexLock lock(catalog_mutex_);
-    GNEISS_RETURN_IF_ERROR(writer_.Purge(clock_.Now()));
+    GNEISS_RETURN_IF_ERROR(writer_.Purge(Clock::System()));
     return noted;
   }
 
@@ -247,7 +248,6 @@ class TierScheduler final : public RemoteTier {
 
   Mutex catalog_mutex_;  // held during requests, as is report_mutex_
   CatalogWriter writer_ GUARDED_BY(catalog_mutex_);
-  RetentionClock clock_ GUARDED_BY(catalog_mutex_){Clock::System()};
   TimePoint check_due_ GUARDED_BY(catalog_mutex_);
   mutable Mutex status_mutex_;
   Status catalog_status_ GUARDED_BY(status_mutex_);

@@ -65,7 +65,8 @@ Result<bool> TieredPartition::Run(TimestampMs now) {
 }
 
 Result<bool> TieredPartition::Turn(TimestampMs now, const std::function<Result<bool>()>& work) {
-  bucket_.SetRules({now, policy_.delete_delay});
+  bucket_.SetRules({now, policy_.delete_delay,
+                    std::min(now, services_.clock.GuardedMs(policy_.delete_delay.count()))});
   const Offset high_watermark = log_->offsets().high_watermark;
   Result<bool> ran = Fail(Errc::kResourceExhausted, "out of memory");
   try {
@@ -391,12 +392,15 @@ Status TieredPartition::Expire(const View& view, TimestampMs now) {
   std::vector<LogPart> parts;
   std::int64_t bytes = backlog_.bytes();
   for (const RemoteObject& object : manifest().From(log_start)) {
-    const bool has_times = object.max_timestamp >= 0;
-    parts.push_back({.max_offset = object.end - 1,
-                     .newest = has_times ? object.max_timestamp : object.uploaded_at,
-                     .bytes = object.batch_bytes});
+    const TimestampMs newest =
+        object.max_timestamp >= 0 ? object.max_timestamp : object.uploaded_at;
+    parts.push_back(
+        {.max_offset = object.end - 1,
+         .newest = view.arrivals.AgeFrom(object.begin, object.end, newest, object.uploaded_at),
+         .bytes = object.batch_bytes});
     bytes += object.batch_bytes;
   }
+  now = std::min(now, services_.clock.GuardedMs(view.config.retention_ms));
   const RetentionAnswer answer = DecideRetention({.parts = parts,
                                                   .visible_bytes = bytes,
                                                   .log_start = log_start,

@@ -54,7 +54,7 @@ class TieredPartition {
   void SetPolicy(ReplicaPolicy policy) { policy_ = std::move(policy); }
 
   // Does what is due, with uploads of about 64 MiB at most, or one backup of a compacted log.
-  // Returns whether more may be due. `now`: by a RetentionClock. An idle partition makes no
+  // Returns whether more may be due. An idle partition makes no
   // request between its checks. Blocks.
   Result<bool> Run(TimestampMs now);
   // Whether the replica or a reader waits for Run.

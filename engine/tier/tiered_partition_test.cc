@@ -72,6 +72,7 @@ TEST_F(TieredPartitionTest, RetentionCountsEachOffsetOnceFromTheLogStart) {
   EXPECT_EQ(Objects().size(), 3U);
   config_.retention_ms = 1;
   log_->SetConfig(config_);
+  clock_.Advance(Clock::System().WallMs() + 1000 - clock_.WallMs());  // they have just arrived
   Tier();
   EXPECT_EQ(Objects().size(), 0U);
   EXPECT_EQ(ReadAt(Offset(4)).error().code, Errc::kOutOfRange);
@@ -83,9 +84,10 @@ TEST_F(TieredPartitionTest, DisablingDeletesOnlyWhatIsNotLocal) {
   ++config_.tier_epoch;
   Configure();
   EXPECT_EQ(log_->offsets().tiered_end, kNoOffset);
-  ASSERT_TRUE(Publish() && writer_->Purge(clock_.WallMs()));
+  ASSERT_TRUE(Publish() && writer_->Purge(clock_));
   EXPECT_EQ(Objects().size(), 1U);
-  ASSERT_TRUE(writer_->Purge(clock_.WallMs() + 10'000));
+  clock_.Advance(10'000);
+  ASSERT_TRUE(writer_->Purge(clock_));
   EXPECT_EQ(Objects().size(), 0U);
   AppendTiered({"c"});
   EXPECT_EQ(ReadBothTiers(), (Values{"b", "c"}));

@@ -22,7 +22,7 @@ class UploadBacklog {
 
   explicit UploadBacklog(const Clock& clock) : clock_(clock) {}
 
-  // All below `from` is uploaded. `now`: by a RetentionClock. May read the log.
+  // All below `from` is uploaded. May read the log.
   Status Update(const PartitionLog& log, const View& view, Offset from, TimestampMs now);
   // The records below `end` are due from the next Update on, whatever remote.copy.lag.* say.
   void Force(Offset end) { forced_end_ = std::max(forced_end_, end); }

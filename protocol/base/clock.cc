@@ -3,6 +3,8 @@
 
 #include <ctime>
 
+#include "protocol/base/guarded_clock.h"
+
 namespace gneiss {
 namespace {
 
@@ -24,7 +26,8 @@ class SystemClock final : public Clock {
 }  // namespace
 
 Clock& Clock::System() {
-  static SystemClock clock;
+  // Never destroyed: threads may read it while the process exits.
+  static GuardedClock& clock = *new GuardedClock(*new SystemClock);
   return clock;
 }
 

@@ -9,6 +9,7 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/coordinator_headroom.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/data_at_start.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/idle_trim.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/log_start_lookup.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/memory_plan.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/cluster_readiness.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/part_options.cc

@@ -28,6 +28,7 @@
 #include "server/broker/data_at_start.h"
 #include "server/broker/join/join_cluster.h"
 #include "server/broker/join/leave_cluster.h"
+#include "server/broker/log_start_lookup.h"
 #include "server/broker/memory_plan.h"
 #include "server/broker/part_options.h"
 #include "server/broker/standalone_partitions.h"
@@ -410,7 +411,11 @@ void BrokerImpl::OpenCoordinators() {
                               .queues = queues_,
                               .timers = loops_.front()->loop.executor(),
                               .share_persister = *share_persister_,
-                              .shed_load = shed_load});
+                              .shed_load = shed_load,
+                              .find_log_starts = LogStartLookup({.metadata = *metadata_,
+                                                                 .partitions = *partitions_,
+                                                                 .persister = *share_persister_,
+                                                                 .peers = peer_calls()})});
   TransactionMarkers::Parts markers{.metadata = *metadata_,
                                     .partitions = *partitions_,
                                     .clock = Clock::System(),

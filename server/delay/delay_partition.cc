@@ -75,7 +75,7 @@ bool DelayPartition::TryBegin(const Partition& partition) {
   next_round_ = TimePoint::min();
   const bool skips = SkipsUnavailable();
   is_running_ = !finished_.empty() || (!unavailable_.empty() && !skips) ||
-                services_.index.MayHaveDueTimers(*partition.log, clock_.WallMs(), skips);
+                services_.index.MayHaveDueTimers(*partition.log, clock_.SettledMs(), skips);
   return is_running_;
 }
 
@@ -124,7 +124,7 @@ void DelayPartition::Run(const Partition& partition, Done done) {
 
 Result<bool> DelayPartition::DeliverDue(const Partition& partition) {
   const engine::PartitionLog& log = *partition.log;
-  const TimestampMs now = clock_.WallMs();
+  const TimestampMs now = clock_.SettledMs();
   const TimePoint start = clock_.Now();
   BeginStep(DelayReason::kKeyIndex, "the key index is slow to read");
   const bool has_room = services_.index.HasRoom(log, kNoProducerId);
@@ -188,7 +188,7 @@ Status DelayPartition::Deliver(const Partition& partition, std::vector<engine::T
   if (delivery.refused.empty()) return {};
   BeginStep(DelayReason::kKeyIndex, "the key index is slow to write");
   return services_.index.Postpone(
-      log, delivery.refused, [now = clock_.WallMs()](const engine::Timer& timer) {
+      log, delivery.refused, [now = clock_.SettledMs()](const engine::Timer& timer) {
         constexpr int kDoublingsMax = 4;
         return now + (kRefusedDelayMs << std::min<int>(timer.refusals, kDoublingsMax));
       });

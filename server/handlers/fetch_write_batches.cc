@@ -58,9 +58,10 @@ std::vector<ForgottenTarget> ForgottenIn(const FetchWriteBatchesRequest& request
 }
 
 // What is told of one partition; its records go to those of the others.
-FetchWriteBatchesResponse::ToldPartition Told(const FetchTarget& target,
-                                              const FetchedPartition& answer,
+FetchWriteBatchesResponse::ToldPartition Told(const FetchItem& item, const FetchedPartition& answer,
+                                              const Clock& clock,
                                               std::vector<engine::ShippedBatch>& shipped) {
+  const FetchTarget& target = *item.target;
   FetchWriteBatchesResponse::ToldPartition told;
   told.slot = target.slot;
   told.error_code = ToWire(answer.error);
@@ -75,6 +76,10 @@ FetchWriteBatchesResponse::ToldPartition Told(const FetchTarget& target,
     told.has_gaps = told.has_gaps || BaseOffsetOf(batch) > next;
     next = OffsetBehind(batch);
     shipped.push_back({.slot = target.slot, .last_offset = next - 1, .bytes = std::move(batch)});
+  }
+  if (next > target.fetch_offset && target.fetch_offset < answer.high_watermark) {
+    const engine::Arrival arrival = item.partition->log->ArrivalOf(target.fetch_offset, next);
+    told.arrival = {clock.WallMs(), arrival.time, arrival.lag_ms};
   }
   return told;
 }
@@ -105,7 +110,8 @@ asio::awaitable<FetchWriteBatchesHandler::Response> FetchWriteBatchesHandler::Ha
   std::vector<engine::ShippedBatch> shipped;
   for (std::size_t i = 0; i < look.items.size(); ++i) {
     if (!news->must_send[i]) continue;
-    response.partitions.push_back(Told(*look.items[i].target, look.answers[i], shipped));
+    response.partitions.push_back(
+        Told(look.items[i], look.answers[i], ctx.broker().clock(), shipped));
   }
   for (const SharedBytes& piece : engine::PackShippedBatches(shipped)) {
     response.write_batch.Append(piece);

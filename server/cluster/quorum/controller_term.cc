@@ -167,7 +167,7 @@ void ControllerTerm::RunPeriodicTasks(TickTime now) {
     unclean_elections_at_ = now;
   }
   if (now - token_expiry_at_ >= config().delegation_tokens.expiry_check_interval &&
-      Append(PlanTokenExpiry(image(), clock().WallMs()), Batching::kSplittable)) {
+      Append(PlanTokenExpiry(image(), clock().SettledMs()), Batching::kSplittable)) {
     token_expiry_at_ = now;
   }
 }

@@ -24,13 +24,15 @@ namespace {
 
 constexpr std::size_t kGroupNameBytesMax = 32'767;  // what the keys of the records can hold
 
-ShardSettings SettingsOf(const BrokerConfig& config) {
+ShardSettings SettingsOf(const BrokerConfig& config, ShardSettings::FindLogStarts find_log_starts) {
+  if (config.static_values.contains("offsets.retention.minutes")) find_log_starts = nullptr;
   return {.group = {.initial_rebalance_delay = config.group_initial_rebalance_delay,
                     .size_max = config.group_max_size},
           .migration = config.group_consumer_migration_policy,
           .offsets_retention = OffsetsRetentionOf(config),
           .offset_metadata_max = config.offset_metadata_max_bytes,
-          .write_timeout = config.offsets_commit_timeout};
+          .write_timeout = config.offsets_commit_timeout,
+          .find_log_starts = std::move(find_log_starts)};
 }
 
 std::vector<const Assignor*> AssignorsOf(const BrokerConfig& config) {
@@ -96,7 +98,7 @@ CoordinatorRuntime<GroupShard>::Loader GroupLoader(const MetadataSource& metadat
 GroupCoordinator::GroupCoordinator(const Parts& parts)
     : parts_(parts),
       assignors_(AssignorsOf(parts.config)),
-      settings_(SettingsOf(parts.config)),
+      settings_(SettingsOf(parts.config, parts.find_log_starts)),
       runtime_(std::make_unique<Runtime>(
           Runtime::Parts{.topic = kOffsetsTopic,
                          .kind = StateKind::kGroups,

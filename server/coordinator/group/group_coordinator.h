@@ -51,6 +51,7 @@ class GroupCoordinator {
     boost::asio::any_io_executor timers;  // the loop that its timers run on
     SharePersister& share_persister;
     std::function<void()> shed_load{};  // see CoordinatorRuntime
+    ShardSettings::FindLogStarts find_log_starts{};
   };
   explicit GroupCoordinator(const Parts& parts);
   ~GroupCoordinator();

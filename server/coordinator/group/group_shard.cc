@@ -29,7 +29,8 @@ bool AnyGroup(const GroupEntry&) { return true; }
 
 GroupShard::GroupShard(const ShardSettings& settings, GroupJournal::FindPartition find_partition,
                        ConsumerGroupSources consumer, Clock& clock)
-    : journal_(std::move(find_partition), clock, settings.write_timeout),
+    : find_log_starts_(settings.find_log_starts),
+      journal_(std::move(find_partition), clock, settings.write_timeout),
       state_(settings, journal_, clock,
              [this] { return GroupTable::MutexPtr(shared_from_this(), &mutex_); }) {
   AddType<ClassicGroupType>(settings.group);
@@ -237,7 +238,18 @@ void GroupShard::ForgetTopics(const TopicNameSet& topics) {
       [&](GroupOffsets& offsets, GroupEntry& group) { offsets.ForgetTopics(group, topics); });
 }
 
-void GroupShard::ExpireOffsets() { ForEachGroup(AnyGroup, &GroupOffsets::Expire); }
+void GroupShard::ExpireOffsets() {
+  const auto expire = [self = shared_from_this()](const GroupOffsets::LogStarts* log_starts) {
+    std::set<TopicPartition> kept;
+    self->ForEachGroup(AnyGroup, [&](GroupOffsets& offsets, GroupEntry& group) {
+      offsets.Expire(group, log_starts, kept);
+    });
+    return kept;
+  };
+  const GroupOffsets::LogStarts unknown;
+  const std::set<TopicPartition> kept = expire(find_log_starts_ ? &unknown : nullptr);
+  if (!kept.empty()) find_log_starts_(kept, [expire](const auto& found) { expire(&found); });
+}
 
 void GroupShard::ForEachGroup(const std::function<bool(const GroupEntry&)>& matches,
                               const std::function<void(GroupOffsets&, GroupEntry&)>& visit) {

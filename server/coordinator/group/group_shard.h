@@ -29,6 +29,12 @@ struct ShardSettings {
   std::chrono::milliseconds offsets_retention{std::chrono::hours(24 * 7)};
   std::int32_t offset_metadata_max = 4096;        // in Java's characters
   std::chrono::milliseconds write_timeout{5000};  // how long writes wait for other replicas
+  // If set, an offset outlives offsets_retention while it is within its log. `done` runs on any
+  // thread, without the partitions whose log start offset is unknown.
+  using FindLogStarts =
+      std::function<void(const std::set<TopicPartition>& partitions,
+                         std::function<void(const GroupOffsets::LogStarts&)> done)>;
+  FindLogStarts find_log_starts{};
 };
 
 struct GroupList {
@@ -156,6 +162,7 @@ class GroupShard : public std::enable_shared_from_this<GroupShard> {
 
   static constexpr ErrorCode kLoading = ErrorCode::kCoordinatorLoadInProgress;
 
+  const ShardSettings::FindLogStarts find_log_starts_;
   GroupJournal journal_;
   mutable Mutex mutex_;
   // kLoading, then kNone while it serves, then the error that it was closed with.

@@ -325,7 +325,7 @@ void TransactionShard::ExpireIdle() {
   Deliveries deliveries;
   {
     const MutexLock lock(mutex_);
-    const TimestampMs now = parts_.clock.WallMs();
+    const TimestampMs now = parts_.clock.GuardedMs(settings_.idle_max.count());
     std::vector<std::string> expired;
     std::size_t bytes = 0;
     const auto store = [&]() REQUIRES(mutex_) {

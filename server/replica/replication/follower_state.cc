@@ -42,6 +42,7 @@ void StartLogWork(LogWork work, engine::PartitionLog& log, LeaderEpoch epoch,
     case LogWork::Kind::kNone:
       return;
     case LogWork::Kind::kAppend:
+      if (work.arrival) log.ExpectArrival(epoch, work.to, *work.arrival);
       return log.AppendFetched(epoch, std::move(work.batches), std::move(done));
     case LogWork::Kind::kTruncate:
       return log.Truncate(epoch, work.to, std::move(done));
@@ -130,7 +131,12 @@ LogWork FollowerState::Append(const LeaderAnswer& answer, const engine::Partitio
   if (!batches) return RefuseRecords(batches.error().detail, now);
   if (batches->empty()) return RefuseRecords("no complete batch", now);
   phase_ = Phase::kWriting;
-  return {.kind = LogWork::Kind::kAppend, .batches = std::move(*batches)};
+  LogWork work{.kind = LogWork::Kind::kAppend, .batches = std::move(*batches)};
+  if (answer.arrival && !answer.shipped.empty()) {
+    work.to = answer.shipped.back().last_offset + 1;
+    work.arrival = answer.arrival;
+  }
+  return work;
 }
 
 LogWork FollowerState::TruncateToDivergingEpoch(const engine::EpochEnd& leader,

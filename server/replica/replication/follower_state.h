@@ -28,6 +28,7 @@ struct LeaderAnswer {
   SharedBytes records = {};                        // by Fetch, or
   std::vector<engine::ShippedBatch> shipped = {};  // by FetchWriteBatches
   bool has_gaps = false;                           // between what is shipped, as the leader says
+  std::optional<engine::Arrival> arrival = std::nullopt;  // of what is shipped
 
   std::size_t bytes() const;  // of the records
 };
@@ -38,7 +39,8 @@ struct LogWork {
   enum class Kind : std::uint8_t { kNone, kAppend, kTruncate, kRestart };
   Kind kind = Kind::kNone;
   std::vector<SharedBytes> batches = {};  // kAppend; none: it only truncates at the hole
-  Offset to = kNoOffset;                  // kTruncate, kRestart
+  Offset to = kNoOffset;                  // kTruncate, kRestart, and the end for `arrival`
+  std::optional<engine::Arrival> arrival = std::nullopt;
   std::optional<Offset> replicated_to = std::nullopt;  // the leader's high watermark; told first
   std::string problem = {};                            // for the log of the broker; empty: none
   bool refused = false;                                // the records were damaged, or others

@@ -154,6 +154,13 @@ Result<LeaderAnswers> CallFetchWriteBatches(PeerConnection& leader, const FetchT
     });
     LeaderAnswer answer = ReadAnswer(partition);
     answer.has_gaps = partition.has_gaps;
+    if (const auto& [now, time, lag_ms] = partition.arrival; now >= 0) {
+      // If this broker's clock is ahead of the leader's, that must not add to their age.
+      const std::int64_t ahead_ms = std::max<std::int64_t>(Clock::System().WallMs() - now, 0);
+      answer.arrival = {
+          std::clamp<TimestampMs>(time, 0, now) + ahead_ms,
+          std::clamp<std::int64_t>(lag_ms, 0, engine::Arrival::kUnknownLag) + ahead_ms};
+    }
     answer.shipped.assign(std::make_move_iterator(next), std::make_move_iterator(end));
     next = end;
     answers.partitions.emplace_back(*key, std::move(answer));

@@ -315,10 +315,20 @@ void GroupOffsets::EraseNow(GroupEntry& group, const std::vector<TopicPartition>
   WriteTombstones(group, partitions, [](ErrorCode) {});
 }
 
-void GroupOffsets::Expire(GroupEntry& group) {
+void GroupOffsets::Expire(GroupEntry& group, const LogStarts* log_starts,
+                          std::set<TopicPartition>& kept) {
   if (group.name == kUpstreamGroup && !group.offsets.empty()) return;
-  const std::vector<TopicPartition> expired =
-      group.offsets.Expired(group.state->ExpiryRule(), retention_, groups_.Now().wall_ms);
+  std::vector<TopicPartition> expired = group.offsets.Expired(
+      group.state->ExpiryRule(), retention_, groups_.clock().GuardedMs(retention_.count()));
+  std::erase_if(expired, [&](const TopicPartition& tp) {
+    if (log_starts == nullptr) return false;
+    const CommittedOffset offset = group.offsets.Find(tp.topic, tp.partition).value();
+    if (offset.expire_time != kNoTimestamp) return false;  // the client has asked for that
+    const auto start = log_starts->find(tp);
+    if (start != log_starts->end() && Offset(offset.offset) < start->second) return false;
+    kept.insert(tp);
+    return true;
+  });
   counters_.offsets_expired += expired.size();
   if (group.state->MayExpire() && expired.size() == group.offsets.size()) {
     VLOG(1) << "group expired group=" << group.name;

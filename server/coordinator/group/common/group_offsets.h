@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -61,8 +62,11 @@ class GroupOffsets {
 
   void ForgetTopics(GroupEntry& group, const TopicNameSet& topics);
   void RemoveOrphans(GroupEntry& group, const IsOrphan& is_orphan);
-  // Removes the offsets that are past retention, and the group if nothing is left of it.
-  void Expire(GroupEntry& group);
+  // Removes the offsets that are past retention, and the group if nothing is left of it. With
+  // `log_starts`, only those below their log start offset; the partitions of the others are added
+  // to `kept`.
+  using LogStarts = std::map<TopicPartition, Offset>;
+  void Expire(GroupEntry& group, const LogStarts* log_starts, std::set<TopicPartition>& kept);
 
   std::vector<GroupPosition> Positions(const std::string& name, std::size_t positions_max) const;
   void AddMetrics(CoordinatorMetrics& out) const;

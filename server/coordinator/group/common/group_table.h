@@ -66,6 +66,7 @@ class GroupTable {
   // Drops all groups and fails the requests that wait.
   void Close(ErrorCode error, Deliveries& out);
 
+  const Clock& clock() const { return clock_; }
   Instant Now() const { return {clock_.Now(), clock_.WallMs()}; }
   void set_alarm(std::unique_ptr<Alarm> alarm) { alarm_ = std::move(alarm); }
   // The group's Tick runs at `deadline` or earlier: a deadline that moves back, as with every
