@@ -11,6 +11,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/produce_transaction.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/produce_upstream.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/replica_wait.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/common/late_request.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/transaction_entry.cc)
 target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/add_offsets_to_txn.cc

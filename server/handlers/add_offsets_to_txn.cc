@@ -9,6 +9,7 @@
 #include "server/cluster/controller/internal_topics.h"
 #include "server/coordinator/group/group_coordinator.h"
 #include "server/coordinator/transaction/transaction_coordinator.h"
+#include "server/handlers/common/late_request.h"
 #include "server/handlers/common/transactional_answer.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/net/dispatch/broker.h"
@@ -51,6 +52,8 @@ asio::awaitable<AddOffsetsToTxnHandler::Response> AddOffsetsToTxnHandler::Handle
   ErrorCode error = ErrorCode::kCoordinatorNotAvailable;
   if (partition) {
     const ProducerIdentity caller{ProducerId(request.producer_id), request.producer_epoch};
+    if (CloseIfLate(ctx, ConnectionFences::Kind::kAdd, request.transactional_id, caller))
+      co_return Response();
     std::vector<TopicPartition> offsets{{kOffsetsTopic, *partition}};
     error = co_await broker.transactions().AddPartitions(
         std::move(request.transactional_id), caller, std::move(offsets), kTransactionV0);

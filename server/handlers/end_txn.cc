@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/coordinator/transaction/transaction_coordinator.h"
+#include "server/handlers/common/late_request.h"
 #include "server/handlers/common/transactional_answer.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/net/dispatch/broker.h"
@@ -23,6 +24,9 @@ boost::asio::awaitable<EndTxnHandler::Response> EndTxnHandler::Handle(RequestCon
     co_return Unauthorized<Response>(ErrorCode::kTransactionalIdAuthorizationFailed);
   }
   const ProducerIdentity caller{ProducerId(request.producer_id), request.producer_epoch};
+  if (ctx.version() < kFirstWithEpochs &&
+      CloseIfLate(ctx, ConnectionFences::Kind::kEnd, request.transactional_id, caller))
+    co_return Response();
   const ProducerAnswer answer = co_await ctx.broker().transactions().End(
       std::move(request.transactional_id), caller,
       request.committed ? TransactionResult::kCommit : TransactionResult::kAbort,

@@ -13,6 +13,7 @@
 #include "server/base/error_mapping.h"
 #include "server/base/loops/await_callback.h"
 #include "server/coordinator/group/group_coordinator.h"
+#include "server/handlers/common/late_request.h"
 #include "server/handlers/common/split_commit.h"
 #include "server/handlers/common/stays_local.h"
 #include "server/handlers/common/transaction_entry.h"
@@ -80,12 +81,15 @@ asio::awaitable<TxnOffsetCommitHandler::Response> TxnOffsetCommitHandler::Handle
   entry.batch.producer_epoch = request.producer_epoch;
   const Admission admission =
       version >= kFirstCommitWithImplicitPartitions ? Admission::kAdd : Admission::kVerify;
-  co_await EnterTransaction(ctx, std::move(request.transactional_id), admission,
-                            std::span(&entry, 1));
+  co_await EnterTransaction(ctx, request.transactional_id, admission, std::span(&entry, 1));
   if (entry.error != ErrorCode::kNone) {
     split.AnswerAll(CodeForClient(entry.error, version));
     co_return std::move(split.response);
   }
+  if (admission == Admission::kVerify &&
+      CloseIfLate(ctx, ConnectionFences::Kind::kOffsets, request.transactional_id,
+                  {entry.batch.producer_id, entry.batch.producer_epoch}, request.group_id))
+    co_return Response();
 
   const bool has_epochs = version >= kFirstCommitWithTopicIds;
   CommitRequest commit{

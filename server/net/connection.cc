@@ -69,6 +69,7 @@ Connection::Connection(asio::ip::tcp::socket socket, ConnectionInfo info, std::s
       idle_timer_(socket_.get_executor()),
       pinned_timer_(socket_.get_executor()) {
   if (sasl_ != nullptr) sasl_->set_current_settings(security.current_sasl);
+  info_.number = ++ConnectionNumbers();
   info_.presence = std::make_shared<ClientPresence>(socket_.native_handle());
   if (services.response_memory != nullptr)
     info_.response_account = std::make_shared<ResponseAccount>(services.response_memory);

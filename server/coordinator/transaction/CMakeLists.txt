@@ -10,6 +10,7 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/transaction_coordinator.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/transaction_shard.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/transaction_shard_writes.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/connection_fences.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/transaction_sync.cc)
 
 gneiss_test(transaction_test
@@ -21,5 +22,5 @@ gneiss_test(transaction_calls_test
   DEPS gneiss_server_testing)
 
 gneiss_test(transaction_shard_test
-  SOURCES transaction_shard_test.cc transaction_simulation_test.cc
+  SOURCES connection_fences_test.cc transaction_shard_test.cc transaction_simulation_test.cc
   DEPS gneiss_server)

@@ -17,6 +17,7 @@
 #include "protocol/base/mutex.h"
 #include "server/base/internal_topic_names.h"
 #include "server/config/broker_config.h"
+#include "server/coordinator/transaction/connection_fences.h"
 #include "server/coordinator/transaction/transaction_admission.h"
 #include "server/coordinator/transaction/transaction_shard.h"
 #include "server/metadata/metadata_image.h"
@@ -67,6 +68,8 @@ class TransactionCoordinator {
 
   // The partition that the id belongs to; none while there is no topic.
   std::optional<PartitionId> PartitionOf(const std::string& transactional_id) const;
+
+  ConnectionFences& fences() { return fences_; }
 
   // The calls are answered with kInvalidRequest for an empty id, with kNotCoordinator for one that
   // is not served here, and with kCoordinatorLoadInProgress while its shard is loading.
@@ -131,6 +134,7 @@ class TransactionCoordinator {
   void EndSettling() EXCLUDES(mutex_);
 
   const Parts parts_;
+  ConnectionFences fences_;
   std::atomic<std::int16_t> cluster_version_ = kTransactionV0;  // transaction.version
   const std::unique_ptr<Runtime> runtime_;
   mutable Mutex mutex_;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -34,6 +35,12 @@ struct Endpoint {
   std::uint16_t port = 0;
 };
 
+// The number of this process's newest connection.
+inline std::atomic<std::uint64_t>& ConnectionNumbers() {
+  static std::atomic<std::uint64_t> newest = 0;
+  return newest;
+}
+
 // What is known of a connection, and does not change once it is.
 struct ConnectionInfo {
   std::string listener;  // name of the listener that accepted it
@@ -51,6 +58,7 @@ struct ConnectionInfo {
   std::shared_ptr<ClientPresence> presence{};
   std::shared_ptr<ResponseAccount> response_account{};
   std::shared_ptr<ColdReads> cold_reads{};  // null until a fetch needs a disk
+  std::uint64_t number = 0;                 // in the order of accept; 0 within the process
 };
 
 enum class RequestOrigin {
