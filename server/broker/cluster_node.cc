@@ -17,6 +17,7 @@
 #include "server/cluster/member/clean_stop.h"
 #include "server/cluster/member/peer_settings.h"
 #include "server/cluster/member/stray_partitions.h"
+#include "server/metadata/default_replication.h"
 #include "server/net/client/peer_security.h"
 #include "server/replica/health/replica_plan.h"
 
@@ -233,15 +234,14 @@ std::optional<DirectoryReports::LocalReplica> ClusterNode::ReplicaOf(
   if (fitness == StoreFitness::kFit && replica->log->offsets().log_end == Offset(0))
     fitness = disks_.FitnessOfMetadataDir();
   const engine::ReplicaHealth health = replica->log->health();
-  const ReplicaPlan plan =
-      PlanForReplica(health, topic.partitions[static_cast<std::size_t>(id.value())],
-                     config_.node_id, *replica->config);
+  const PartitionImage& partition = topic.partitions[static_cast<std::size_t>(id.value())];
+  const ReplicaPlan plan = PlanForReplica(health, partition, config_.node_id, *replica->config);
   return DirectoryReports::LocalReplica{
       .log_dir = log_dir,
       .fitness = fitness,
       .is_damaged = plan.hands_over || disks_.HasDamagedCoordinator(*replica),
       .needs_replacement = plan.leaves_isr,
-      .min_insync_replicas = static_cast<std::size_t>(replica->config->min_insync_replicas),
+      .min_insync_replicas = static_cast<std::size_t>(MinIsrOf(*replica->config, partition)),
       .has_intact_peer = health.Has(engine::ReplicaMark::kProvenWrong)};
 }
 

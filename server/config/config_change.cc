@@ -14,6 +14,7 @@
 #include "server/config/event_topics.h"
 #include "server/config/group_config.h"
 #include "server/config/tiering_rules.h"
+#include "server/metadata/default_replication.h"
 #include "server/metadata/remote_configs.h"
 
 namespace gneiss::server {
@@ -250,7 +251,7 @@ ConfigResult<ConfigMap> ReplaceConfigs(const ChangedResource& resource,
   for (const auto& config : resource.current) {
     const bool is_topic = resource.type == ConfigResourceType::kTopic;
     if (is_topic ? IsTopicLinkConfig(config.first) || IsEventConfig(config.first) ||
-                       config.first == kRemoteSourceConfig
+                       config.first == kRemoteSourceConfig || config.first == kReplicationConfig
                  : IsRemoteStateConfig(config.first))
       after.insert(config);
   }

@@ -13,6 +13,7 @@
 #include "server/config/event_topics.h"
 #include "server/config/log_levels.h"
 #include "server/config/tiering_rules.h"
+#include "server/metadata/default_replication.h"
 #include "server/metadata/remote_configs.h"
 
 namespace gneiss::server {
@@ -37,6 +38,10 @@ constexpr Coarser kCoarser[] = {
     {"log.roll.jitter.hours", "log.roll.jitter.ms", kMsPerHour},
 };
 
+bool IsHiddenBrokerConfig(const std::string& name) {
+  return ParseLinkAlias(name) || IsRemoteStateConfig(name) || IsReplicationStateConfig(name);
+}
+
 // The layers above a key's default, strongest first.
 class Layers {
  public:
@@ -44,11 +49,15 @@ class Layers {
       : node_(image.Configs(ConfigResourceType::kBroker, std::to_string(broker.node_id.value()))),
         cluster_(image.Configs(ConfigResourceType::kBroker, "")),
         file_(broker.static_values),
-        adopted_(*broker.adopted) {}
+        adopted_(*broker.adopted),
+        min_isr_source_(MinIsrSource(image)),
+        default_factor_(HasDefaultReplication(image) ? image.brokers().size() : 1) {}
 
   std::optional<std::string_view> DefaultOf(std::string_view name) const {
     const ConfigKey* key = FindBrokerKey(name);
     if (key == nullptr) return std::nullopt;
+    if (name == "default.replication.factor" && default_factor_ > 1)
+      return default_factor_ == 2 ? "2" : "3";
     const auto adopted = adopted_.Find(name);
     return adopted ? adopted : key->default_value;
   }
@@ -76,6 +85,11 @@ class Layers {
     for (const std::string_view one : names) AddDefault(one, found);
     const auto first = std::ranges::find(found, name, &ConfigSynonym::name);
     found.erase(found.begin(), first);
+    // A controller of Kafka's does not say whether an operator has set it, or its first start.
+    if (name == kMinIsrConfig && min_isr_source_.empty() && found.size() > 1 &&
+        found[0].source == ConfigSource::kDynamicDefaultBroker &&
+        ConfigInteger(*found[1].value) > ConfigInteger(*found[0].value))
+      found.erase(found.begin());
     return found;
   }
 
@@ -94,6 +108,10 @@ class Layers {
     return std::nullopt;
   }
 
+  bool HasDefaultMinIsr() const {
+    return min_isr_source_ == kMinIsrOfDefault && !node_.contains(kMinIsrConfig);
+  }
+
   // Whether a finer setting was changed at run time: Kafka then forgets the coarser one's value.
   bool IsForgotten(std::string_view name) const {
     return std::ranges::any_of(kCoarser, [&](const Coarser& coarser) {
@@ -107,7 +125,7 @@ class Layers {
     std::set<std::string_view> names;
     for (const ConfigMap* values : {&node_, &cluster_, &file_}) {
       for (const auto& [name, value] : *values) {
-        if (ParseLinkAlias(name) || IsRemoteStateConfig(name)) continue;
+        if (IsHiddenBrokerConfig(name)) continue;
         if (FindBrokerKey(name) == nullptr) names.insert(name);
       }
     }
@@ -129,6 +147,8 @@ class Layers {
   const ConfigMap& cluster_;
   const ConfigMap& file_;
   const AdoptedDefaults& adopted_;
+  const std::string_view min_isr_source_;
+  const std::size_t default_factor_;
 };
 
 // A resource's own values and where they are said to come from.
@@ -237,6 +257,9 @@ class TopicValues {
     const std::optional<ConfigSynonym> first =
         synonyms.empty() ? layers_.InsteadOf(key.broker_name) : synonyms.front();
     return first && first->source != ConfigSource::kDefault;
+  }
+  bool HasDefaultMinIsr() const {
+    return layers_.HasDefaultMinIsr() && !overrides_.contains(kMinIsrConfig);
   }
   std::int64_t Long(std::string_view name) const { return ConfigInteger(Text(name)); }
   // Of a setting that only the broker has.
@@ -363,7 +386,8 @@ TopicConfig ResolveTopicConfig(const BrokerConfig& broker, const MetadataImage& 
                               : records::TimestampType::kCreateTime;
   config.min_cleanable_dirty_ratio = ConfigDouble(values.Text("min.cleanable.dirty.ratio"));
   config.min_compaction_lag_ms = values.Long("min.compaction.lag.ms");
-  config.min_insync_replicas = values.Int("min.insync.replicas");
+  config.min_insync_replicas = values.Int(kMinIsrConfig);
+  config.has_default_min_isr = values.HasDefaultMinIsr();
   config.retention_bytes = event_topic_long("retention.bytes");
   config.retention_ms = values.Long("retention.ms");
   const bool has_bucket = HasTieredStorage(broker) && HasRemoteOwner(image);
@@ -399,12 +423,16 @@ bool AllowsUncleanElection(const BrokerConfig& broker, const MetadataImage& imag
 
 std::vector<ConfigEntry> DescribeTopicConfigs(const BrokerConfig& broker,
                                               const MetadataImage& image,
-                                              const ConfigMap& overrides) {
+                                              const ConfigMap& overrides, std::size_t replicas) {
   const Layers layers(broker, image);
+  const bool needs_one_replica = replicas < std::size_t{kDefaultReplicationFactor} &&
+                                 TopicValues(layers, overrides).HasDefaultMinIsr();
   std::vector<ConfigEntry> entries;
   entries.reserve(TopicKeys().size());
   for (const ConfigKey& key : TopicKeys()) {
-    if (const auto own = EventTopicDefault(overrides, key.name)) {
+    if (const auto own = key.name == kMinIsrConfig && needs_one_replica
+                             ? "1"
+                             : EventTopicDefault(overrides, key.name)) {
       entries.push_back(
           MakeEntry(key, {{std::string(key.name), std::string(*own), ConfigSource::kDefault}}));
       continue;
@@ -414,7 +442,7 @@ std::vector<ConfigEntry> DescribeTopicConfigs(const BrokerConfig& broker,
   }
   for (const ConfigKey& key : GneissTopicKeys()) {
     if (!overrides.contains(std::string(key.name)) || key.name == kRemoteEpochConfig ||
-        key.name == kOwnRetentionConfig)
+        key.name == kOwnRetentionConfig || key.name == kReplicationConfig)
       continue;
     entries.push_back(MakeEntry(key, TopicSynonyms(key, layers, overrides)));
   }
@@ -422,9 +450,9 @@ std::vector<ConfigEntry> DescribeTopicConfigs(const BrokerConfig& broker,
 }
 
 std::vector<ConfigEntry> DescribeNewTopic(const BrokerConfig& broker, const MetadataImage& image,
-                                          const ConfigMap& overrides) {
+                                          const ConfigMap& overrides, std::size_t replicas) {
   const Layers layers(broker, image);
-  std::vector<ConfigEntry> entries = DescribeTopicConfigs(broker, image, overrides);
+  std::vector<ConfigEntry> entries = DescribeTopicConfigs(broker, image, overrides, replicas);
   for (ConfigEntry& entry : entries) {
     if (!entry.synonyms.empty()) continue;
     const auto coarser = layers.InsteadOf(FindTopicKey(entry.name)->broker_name);
@@ -454,7 +482,7 @@ std::vector<ConfigEntry> DescribeBrokerConfigs(const BrokerConfig& broker,
 std::vector<ConfigEntry> DescribeClusterDefaults(const MetadataImage& image) {
   std::vector<ConfigEntry> entries;
   for (const auto& [name, value] : image.Configs(ConfigResourceType::kBroker, "")) {
-    if (ParseLinkAlias(name) || IsRemoteStateConfig(name)) continue;
+    if (IsHiddenBrokerConfig(name)) continue;
     entries.push_back(
         MakeEntry(BrokerKeyOf(name), {{name, value, ConfigSource::kDynamicDefaultBroker}}));
   }

@@ -74,11 +74,11 @@ bool AllowsUncleanElection(const BrokerConfig& broker, const MetadataImage& imag
 // Every topic key, sorted by name, as DescribeConfigs answers them.
 std::vector<ConfigEntry> DescribeTopicConfigs(const BrokerConfig& broker,
                                               const MetadataImage& image,
-                                              const ConfigMap& overrides);
+                                              const ConfigMap& overrides, std::size_t replicas = 1);
 // As CreateTopics v5+ answers them: a value that comes from log.retention.hours has the source of
 // that setting here, but none of its own in DescribeConfigs. So it is in Kafka.
 std::vector<ConfigEntry> DescribeNewTopic(const BrokerConfig& broker, const MetadataImage& image,
-                                          const ConfigMap& overrides);
+                                          const ConfigMap& overrides, std::size_t replicas = 1);
 // Every broker key, and what else was set; for the resource "" only the cluster-wide dynamic ones.
 std::vector<ConfigEntry> DescribeBrokerConfigs(const BrokerConfig& broker,
                                                const MetadataImage& image);

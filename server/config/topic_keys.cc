@@ -129,6 +129,9 @@ constexpr ConfigKey kGneissTopicKeys[] = {
      "How often the topic has given up its objects, written by the controller"},
     {"gneiss.remote.source", kString, std::nullopt, "", kDynamic, "",
      "The objects that fill the topic, written and removed by gneiss backup undo"},
+    {"gneiss.replication", kString, std::nullopt, "auto|fixed|unconfirmed", kDynamic, "",
+     "Whether a topic with fewer than three replicas gains more as brokers join, written by the "
+     "controller"},
     {"gneiss.share.key.order", kBoolean, "false", "", !kDynamic, "",
      "Share groups get a record only when the earlier ones of its key are finished"},
     {"gneiss.storage.compression", kString, "none", "none|zstd", kDynamic,

@@ -27,8 +27,8 @@ asio::awaitable<std::optional<PartitionId>> FindOffsetsPartition(Broker& broker,
                                                                  std::string group) {
   std::optional<PartitionId> partition = broker.groups().PartitionOf(group);
   if (partition) co_return partition;
-  const Status made =
-      co_await EnsureInternalTopic(broker.controller(), broker.config(), kOffsetsTopic);
+  const Status made = co_await EnsureInternalTopic(broker.controller(), broker.config(),
+                                                   broker.metadata().image(), kOffsetsTopic);
   if (!made.has_value()) {
     LOG_EVERY_T(WARNING, 10) << made.error().detail;
   }

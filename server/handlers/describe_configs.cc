@@ -16,11 +16,13 @@
 #include "server/base/text.h"
 #include "server/cluster/controller/topic_name.h"
 #include "server/config/effective_config.h"
+#include "server/config/replication_defaults.h"
 #include "server/coordinator/runtime/java_string.h"
 #include "server/handlers/common/config_access.h"
 #include "server/handlers/common/linked_creation.h"
 #include "server/handlers/common/loop_share.h"
 #include "server/handlers/common/stays_local.h"
+#include "server/metadata/default_replication.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/api_server.h"
 
@@ -103,6 +105,24 @@ DescribedResource TooMany(const Asked& asked) {
                      std::to_string(limits::kGroupsDescribedMax) + " allowed.");
 }
 
+std::vector<ConfigEntry> DescribeTopic(const BrokerConfig& config, const MetadataImage& image,
+                                       const Asked& asked) {
+  const std::string& name = asked.resource_name;
+  const std::vector<PartitionImage>& partitions = image.FindTopic(name)->partitions;
+  std::vector<ConfigEntry> entries =
+      DescribeTopicConfigs(config, image, image.Configs(ConfigResourceType::kTopic, name),
+                           partitions.empty() ? 1 : SettledReplicas(partitions.front()));
+  if (asked.configuration_keys &&
+      std::ranges::count(*asked.configuration_keys, kReplicationConfig) > 0 &&
+      HasDefaultReplication(image)) {
+    ConfigEntry& mode = entries.emplace_back();
+    mode.name = kReplicationConfig;
+    mode.value = ReplicationModeOf(config, image, name);
+    mode.type = ConfigType::kString;
+  }
+  return entries;
+}
+
 DescribedResource Describe(const Asked& asked, const protocol::DescribeConfigsRequest& request,
                            const ApiServer& server, const MetadataImage& image) {
   DescribedResource answer = AnswerTo(asked);
@@ -115,9 +135,7 @@ DescribedResource Describe(const Asked& asked, const protocol::DescribeConfigsRe
         return Refused(std::move(answer), ErrorCode::kUnknownTopicOrPartition,
                        "There is no topic " + asked.resource_name);
       }
-      Fill(DescribeTopicConfigs(server.config(), image,
-                                image.Configs(ConfigResourceType::kTopic, asked.resource_name)),
-           asked, request, answer);
+      Fill(DescribeTopic(server.config(), image, asked), asked, request, answer);
       return answer;
     case ConfigResourceType::kBroker:
       if (asked.resource_name.empty()) {

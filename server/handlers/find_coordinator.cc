@@ -142,8 +142,8 @@ bool AllowsAnyKey(const RequestContext& ctx, const protocol::FindCoordinatorRequ
 
 asio::awaitable<void> EnsureTopic(Broker& broker, std::string topic) {
   if (broker.metadata().image()->FindTopic(topic) != nullptr) co_return;
-  const Status made =
-      co_await EnsureInternalTopic(broker.controller(), broker.config(), std::move(topic));
+  const Status made = co_await EnsureInternalTopic(broker.controller(), broker.config(),
+                                                   broker.metadata().image(), std::move(topic));
   if (!made.has_value()) {
     LOG_EVERY_T(WARNING, 10) << made.error().detail;
   }

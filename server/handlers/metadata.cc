@@ -321,7 +321,8 @@ boost::asio::awaitable<void> CreateUnknown(RequestContext& ctx, std::vector<std:
   protocol::CreateTopicsRequest request;
   for (std::string& name : names) {
     if (IsInternalTopic(name)) {
-      if (auto topic = InternalTopic(broker.config(), name)) request.topics.push_back(*topic);
+      if (auto topic = InternalTopic(broker.config(), *broker.metadata().image(), name))
+        request.topics.push_back(*topic);
       continue;
     }
     if (IsNameOfCopy(ctx, name)) continue;  // upstream has decided, in the lookup

@@ -4,6 +4,7 @@ target_sources(gneiss_server PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/metadata_image.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/topic_link.cc)
 target_sources(gneiss_server_cold PRIVATE
+  ${CMAKE_CURRENT_SOURCE_DIR}/default_replication.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/lost_replicas.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/metadata_fold.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/metadata_recovery.cc

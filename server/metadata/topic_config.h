@@ -73,7 +73,8 @@ struct TopicConfig {
   std::int64_t timestamp_before_max_ms = kLongMax;
   records::TimestampType timestamp_type = records::TimestampType::kCreateTime;
   double min_cleanable_dirty_ratio = 0.5;
-  std::int32_t min_insync_replicas = 1;
+  std::int32_t min_insync_replicas = 1;  // for a partition, see MinIsrOf
+  bool has_default_min_isr = false;
   std::int64_t min_compaction_lag_ms = 0;
   std::int64_t retention_bytes = -1;
   std::int64_t retention_ms = 604'800'000;

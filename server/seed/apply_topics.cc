@@ -11,6 +11,7 @@
 #include "server/base/text.h"
 #include "server/config/effective_config.h"
 #include "server/config/tiering_rules.h"
+#include "server/metadata/default_replication.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/client/calls/create_topics.h"
 #include "server/seed/apply.h"
@@ -104,6 +105,7 @@ Status CreateInOneRequest(std::span<const Topic> topics, const Target& target) {
   client::CreateTopics call;
   for (const Topic& topic : topics) {
     call.topics.push_back({topic.name, topic.partitions.value_or(-1), /*replication_factor=*/1});
+    call.topics.back().configs.push_back({server::kReplicationConfig, server::kAutoReplication});
     for (const auto& [name, value] : topic.configs)
       call.topics.back().configs.push_back({name, value});
   }

@@ -130,6 +130,7 @@ records: [{value: a, timestamp: 2001-01-01}, {value: b, timestamp: 9999-01-01}])
   EXPECT_EQ(Values("t"), "a b ");
   EXPECT_EQ(broker_->metadata().image()->Configs(server::ConfigResourceType::kTopic, "t"),
             (server::ConfigMap{{"cleanup.policy", "compact,delete"},
+                               {"gneiss.replication", "auto"},
                                {"max.message.bytes", "10"},
                                {"retention.ms", "-1"}}));
 }

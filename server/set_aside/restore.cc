@@ -8,6 +8,7 @@
 #include "protocol/messages/init_producer_id.h"
 #include "server/base/text.h"
 #include "server/config/effective_config.h"
+#include "server/metadata/default_replication.h"
 #include "server/metadata/recovery_plan.h"
 #include "server/metadata/validation_rules.h"
 #include "server/net/client/calls/create_topics.h"
@@ -50,6 +51,9 @@ client::CreateTopics RestoredTopic(const MetadataImage& image, const std::string
                    {"message.timestamp.type", "CreateTime"},
                    {"message.timestamp.before.max.ms", unlimited},
                    {"message.timestamp.after.max.ms", unlimited}};
+  if (brokers < kRestoredReplicasMax &&
+      (HasDefaultReplication(image) || image.controllers().empty()))
+    topic.configs.push_back({kReplicationConfig, kAutoReplication});
   return {{topic}};
 }
 

@@ -4,6 +4,7 @@
 #include <span>
 
 #include "protocol/base/text.h"
+#include "server/metadata/default_replication.h"
 
 namespace gneiss::tools {
 namespace {
@@ -68,6 +69,15 @@ Findings FindProblems(const ClusterState& state, const ControllerQuorum& quorum)
       found["Partitions under min.insync.replicas"].push_back(name.ToString());
     } else if (std::ranges::any_of(partition.replicas, is_missing)) {
       found["Under-replicated partitions"].push_back(name.ToString());
+    }
+    const std::size_t settled = partition.replicas.size() - partition.adding.size();
+    const bool lacks_replicas = settled == 1 && state.brokers.size() > 1;
+    if (partition.replication == server::kUnconfirmedReplication && lacks_replicas) {
+      found["Partitions with one replica (raise or confirm that with set-replication)"].push_back(
+          name.ToString());
+    } else if (partition.replication == server::kAutoReplication &&
+               (lacks_replicas || (settled == 2 && !partition.adding.empty()))) {
+      found["Partitions that are still gaining replicas"].push_back(name.ToString());
     }
   }
   return found;

@@ -4,8 +4,10 @@
 #include <functional>
 #include <iostream>
 
+#include "server/metadata/default_replication.h"
 #include "server/tools/cluster_calls.h"
 #include "server/tools/cluster_commands.h"
+#include "server/tools/config_calls.h"
 #include "server/tools/cordon.h"
 #include "server/tools/interruption.h"
 #include "server/tools/lists.h"
@@ -194,6 +196,17 @@ int RunBalance(Cluster& cluster, const Options& options) {
       {.plan = PlanBalance, .success = "The cluster is balanced.", .ends_with_first_plan = true});
 }
 
+// No `topics`: all. The controller has already done so for those whose factor has changed.
+static void ConfirmReplication(Cluster& cluster, const std::vector<std::string>& topics) {
+  std::map<std::string, std::vector<ConfigChange>> changes;
+  const ClusterState state = ReadClusterState(cluster, topics);
+  for (const auto& [name, partition] : state.partitions) {
+    if (!partition.replication.empty() && partition.replication != server::kFixedReplication)
+      changes[name.topic] = {ConfigToSet(server::kReplicationConfig, server::kFixedReplication)};
+  }
+  if (!changes.empty()) AlterTopicConfigs(cluster, changes);
+}
+
 int RunSetReplication(Cluster& cluster, const Options& options) {
   if (options.All("replication-factor").size() > 1)
     throw CommandFailed("Give one replication factor, and each topic with --topic.");
@@ -206,8 +219,12 @@ int RunSetReplication(Cluster& cluster, const Options& options) {
   const auto plan = [&](const ClusterState& state) {
     return PlanReplicationFactor(state, {topics.begin(), topics.end()}, factor);
   };
-  return RunMoves(cluster, options,
-                  {plan, "The replication factor is " + std::to_string(factor) + "."});
+  const int code = RunMoves(cluster, options,
+                            {plan, "The replication factor is " + std::to_string(factor) + "."});
+  if (code == 0 && !options.Has("dry-run") &&
+      factor < std::size_t{server::kDefaultReplicationFactor})
+    ConfirmReplication(cluster, topics);
+  return code;
 }
 
 }  // namespace gneiss::tools

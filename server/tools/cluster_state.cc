@@ -7,6 +7,7 @@
 #include "protocol/messages/describe_log_dirs.h"
 #include "protocol/messages/gneiss/list_damaged_replicas.h"
 #include "protocol/messages/list_config_resources.h"
+#include "server/metadata/default_replication.h"
 #include "server/tools/acl_calls.h"
 #include "server/tools/cluster_calls.h"
 #include "server/tools/config_calls.h"
@@ -157,12 +158,16 @@ void ReadDamage(Cluster& cluster, std::int32_t broker,
 
 std::map<TopicPartition, PartitionState> ReadPartitions(Cluster& cluster,
                                                         const std::vector<std::string>& topics) {
-  const auto configs = DescribeTopicConfigs(cluster, topics, {"min.insync.replicas"});
+  const auto configs =
+      DescribeTopicConfigs(cluster, topics, {"min.insync.replicas", server::kReplicationConfig});
   auto partitions = ReadReplicas(cluster, topics);
   std::erase_if(partitions, [&](const auto& one) { return !configs.contains(one.first.topic); });
   for (auto& [name, partition] : partitions) {
     partition.min_isr =
         static_cast<std::size_t>(ParseIntOrThrow(configs.at(name.topic).at("min.insync.replicas")));
+    const Settings& of_topic = configs.at(name.topic);
+    if (const auto mode = of_topic.find(server::kReplicationConfig); mode != of_topic.end())
+      partition.replication = mode->second;
   }
   return partitions;
 }

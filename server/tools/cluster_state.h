@@ -52,6 +52,7 @@ struct PartitionState {
   // Only a comparison of the replicas tells these.
   Replicas differing{};
   bool is_unverifiable = false;
+  std::string replication{};  // its topic's gneiss.replication; empty under Kafka's controllers
 
   bool IsFaulty(std::int32_t id) const {
     return HasReplica(damaged, id) || HasReplica(offline, id) || HasReplica(differing, id);

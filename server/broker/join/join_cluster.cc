@@ -35,6 +35,7 @@
 #include "server/config/effective_config.h"
 #include "server/config/event_topics.h"
 #include "server/config/tiering_rules.h"
+#include "server/metadata/default_replication.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/schema_ids_config.h"
 #include "server/net/client/active_controller.h"
@@ -263,7 +264,8 @@ Status Joining::CheckGroupTopic(const MetadataImage& cluster, const char* name, 
   }
   const auto others = std::ranges::count_if(
       cluster.brokers(), [](const auto& broker) { return !broker.second.fenced; });
-  if (others + 1 >= wanted) return {};
+  const bool is_stated = options_.config.static_values.contains(setting);
+  if (others + 1 >= wanted || (!is_stated && HasDefaultReplication(cluster))) return {};
   return CannotJoin(std::string(setting) + "=" + std::to_string(wanted) +
                     " needs as many brokers, and with this one there are " +
                     std::to_string(others + 1) + ": start the others first, or set it lower");
@@ -313,6 +315,9 @@ client::CreateTopics::Topic Joining::RequestFor(const TopicImage& topic, const C
     request.assignments.push_back({static_cast<std::int32_t>(i), {self_.value()}});
   }
   ConfigMap settings = local_->Configs(ConfigResourceType::kTopic, topic.name);
+  // Its one replica here was no choice.
+  settings.try_emplace(kReplicationConfig, kUnconfirmedReplication);
+  if (!HasDefaultReplication(cluster)) settings.erase(kReplicationConfig);
   for (const auto& inherited : retention) {
     if (!EventTopicDefault(settings, inherited.first)) settings.insert(inherited);  // its own win
   }

@@ -17,6 +17,7 @@
 #include "server/config/broker_config_parser.h"
 #include "server/config/config_change.h"
 #include "server/config/listener_config.h"
+#include "server/metadata/default_replication.h"
 
 namespace gneiss::server {
 namespace {
@@ -95,23 +96,33 @@ std::optional<Refusal> CheckEligibleLeaders(const MetadataImage& image,
   return std::nullopt;
 }
 
+// From now on neither the nodes' files nor the default change the cluster-wide value.
+template <class Resource>
+void NoteMinIsrSource(const ConfigResource& resource, const Resource& wire, const ConfigMap& before,
+                      ConfigMap& after) {
+  if (resource != ConfigResource(ConfigResourceType::kBroker, "")) return;
+  std::erase_if(after, [](const auto& config) { return IsReplicationStateConfig(config.first); });
+  for (const auto& config : before) {
+    if (IsReplicationStateConfig(config.first)) after.insert(config);
+  }
+  if (!after.contains(kMinIsrConfig)) {
+    after.erase(kMinIsrSourceConfig);
+  } else if (std::ranges::any_of(wire.configs,
+                                 [](const auto& one) { return one.name == kMinIsrConfig; })) {
+    after[kMinIsrSourceConfig] = kMinIsrOfOperator;
+  }
+}
+
 // The records that turn one set of a resource's own settings into another.
 void AppendRecords(const ConfigResource& resource, const ConfigMap& before, const ConfigMap& after,
                    std::vector<MetadataRecord>& records) {
-  const auto append = [&](const std::string& name, std::optional<std::string> value) {
-    protocol::ConfigRecord record;
-    record.resource_type = static_cast<std::int8_t>(resource.first);
-    record.resource_name = resource.second;
-    record.name = name;
-    record.value = std::move(value);
-    records.emplace_back(std::move(record));
-  };
   for (const auto& [name, value] : before) {
-    if (!after.contains(name)) append(name, std::nullopt);
+    if (!after.contains(name)) records.push_back(ConfigChangeRecord(resource, name, std::nullopt));
   }
   for (const auto& [name, value] : after) {
     const auto old = before.find(name);
-    if (old == before.end() || old->second != value) append(name, value);
+    if (old == before.end() || old->second != value)
+      records.push_back(ConfigChangeRecord(resource, name, value));
   }
 }
 
@@ -223,6 +234,7 @@ Plan<Response> PlanChanges(const MetadataImage& image, const PlanContext& contex
       Refuse(result, std::move(planned.error()));
       continue;
     }
+    NoteMinIsrSource(resource, wire, before, *after);
     if (context.IsQuorum()) {
       Checked<void> appended =
           AppendQuorumRecords(image, context, resource, wire, *after, plan.records);

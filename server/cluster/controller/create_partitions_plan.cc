@@ -13,6 +13,7 @@
 #include "server/cluster/controller/features.h"
 #include "server/cluster/controller/replica_placement.h"
 #include "server/config/event_topics.h"
+#include "server/config/replication_defaults.h"
 #include "server/metadata/metadata_recovery.h"
 #include "server/metadata/recovery_plan.h"
 
@@ -96,6 +97,16 @@ Checked<void> Grow(const MetadataImage& image, const PlanContext& context, const
     return Reject(ErrorCode::kPolicyViolation,
                   "A topic with conditional append or delayed delivery cannot get more partitions: "
                   "its keys would move.");
+  }
+  if (ReadEventConfig(image, topic->name).key_order &&
+      !ReadTopicLink(image, topic->name).IsCopy()) {
+    return Reject(ErrorCode::kPolicyViolation,
+                  "A topic with order by key cannot get more partitions: its keys would move.");
+  }
+  if (SettingsOfInternalTopic(context.config, topic->name)) {
+    return Reject(ErrorCode::kPolicyViolation,
+                  "The internal topic " + topic->name +
+                      " cannot get more partitions: what it stores would no longer be found.");
   }
   Checked<std::vector<ReplicaList>> replicas =
       ChooseReplicas(image, context, *topic, request, *missing);

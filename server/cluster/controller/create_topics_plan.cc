@@ -19,6 +19,7 @@
 #include "server/config/config_change.h"
 #include "server/config/effective_config.h"
 #include "server/config/event_topics.h"
+#include "server/metadata/default_replication.h"
 #include "server/metadata/remote_configs.h"
 
 namespace gneiss::server {
@@ -169,9 +170,29 @@ std::int32_t PartitionCount(const Creatable& topic, const BrokerConfig& config) 
   return topic.num_partitions == kUseDefault ? config.num_partitions : topic.num_partitions;
 }
 
+// The broker asks for it in spite of default.replication.factor, for its own topics.
+bool WantsDefaultReplication(const BrokerConfig& config, const Creatable& topic,
+                             const ConfigMap& configs) {
+  if (!topic.assignments.empty() || topic.replication_factor != kUseDefault) return false;
+  const auto mode = configs.find(kReplicationConfig);
+  return (mode != configs.end() && mode->second == kAutoReplication) ||
+         !config.static_values.contains("default.replication.factor");
+}
+
+// With one broker, one replica is no choice.
+void NoteReplicationMode(const MetadataImage& image, bool is_default, TopicDraft& draft) {
+  ConfigMap& configs = draft.configs;
+  if (is_default || image.brokers().size() > 1)
+    configs.try_emplace(kReplicationConfig, is_default ? kAutoReplication : kFixedReplication);
+  const auto mode = configs.find(kReplicationConfig);
+  if (mode != configs.end() && (mode->second == kUnconfirmedReplication ||
+                                std::ssize(draft.replicas.front()) >= kDefaultReplicationFactor))
+    configs.erase(mode);
+}
+
 Checked<std::vector<ReplicaList>> ChooseReplicas(const MetadataImage& image,
-                                                 const PlanContext& context,
-                                                 const Creatable& topic) {
+                                                 const PlanContext& context, const Creatable& topic,
+                                                 bool is_default) {
   if (!topic.assignments.empty()) return TakeAssignments(image, context, topic);
   const BrokerConfig& config = context.config;
   const std::int16_t replication_factor = topic.replication_factor == kUseDefault
@@ -186,7 +207,8 @@ Checked<std::vector<ReplicaList>> ChooseReplicas(const MetadataImage& image,
     return Reject(ErrorCode::kInvalidPartitions,
                   "Number of partitions was set to an invalid non-positive value.");
   }
-  return PlaceReplicas(image, context, topic.name, count, replication_factor);
+  return PlaceReplicas(image, context, topic.name, count,
+                       is_default ? std::nullopt : std::optional(replication_factor));
 }
 
 Checked<void> CheckNewEventTopic(const MetadataImage& image, const PlanContext& context,
@@ -257,9 +279,12 @@ Checked<TopicDraft> DraftTopic(const MetadataImage& image, const PlanContext& co
       *clone ? WithPartitionsOf(**clone, topic) : Checked<Creatable>(topic);
   if (!counted) return std::unexpected(std::move(counted.error()));
 
-  Checked<std::vector<ReplicaList>> replicas = ChooseReplicas(image, context, *counted);
+  const bool is_default = WantsDefaultReplication(context.config, *counted, *configs);
+  Checked<std::vector<ReplicaList>> replicas = ChooseReplicas(image, context, *counted, is_default);
   if (!replicas) return std::unexpected(std::move(replicas.error()));
-  return TopicDraft{std::move(*replicas), std::move(*configs), std::move(*clone)};
+  TopicDraft draft{std::move(*replicas), std::move(*configs), std::move(*clone)};
+  NoteReplicationMode(image, is_default, draft);
+  return draft;
 }
 
 void AppendRecords(const MetadataImage& image, const std::string& name, const Uuid& id,
@@ -270,14 +295,8 @@ void AppendRecords(const MetadataImage& image, const std::string& name, const Uu
   topic.name = name;
   topic.topic_id = id;
   records.emplace_back(std::move(topic));
-  for (const auto& [key, value] : draft.configs) {
-    protocol::ConfigRecord config;
-    config.resource_type = static_cast<std::int8_t>(ConfigResourceType::kTopic);
-    config.resource_name = name;
-    config.name = key;
-    config.value = value;
-    records.emplace_back(std::move(config));
-  }
+  for (const auto& [key, value] : draft.configs)
+    records.push_back(ConfigChangeRecord({ConfigResourceType::kTopic, name}, key, value));
   for (std::size_t p = 0; p < draft.replicas.size(); ++p) {
     records.emplace_back(
         NewPartition(image, context, id, static_cast<std::int32_t>(p), draft.replicas[p]));
@@ -292,7 +311,8 @@ void DescribeCreated(const MetadataImage& image, const PlanContext& context, con
   created.num_partitions = static_cast<std::int32_t>(draft.replicas.size());
   created.replication_factor = static_cast<std::int16_t>(draft.replicas.front().size());
   std::vector<CreatedConfig> configs;
-  for (ConfigEntry& entry : DescribeNewTopic(context.config, image, draft.configs)) {
+  for (ConfigEntry& entry :
+       DescribeNewTopic(context.config, image, draft.configs, draft.replicas.front().size())) {
     CreatedConfig& config = configs.emplace_back();
     config.name = std::move(entry.name);
     config.value = std::move(entry.value);

@@ -7,6 +7,9 @@
 #include <string_view>
 #include <vector>
 
+#include "server/config/broker_config.h"
+#include "server/config/config_schema.h"
+#include "server/metadata/default_replication.h"
 #include "server/metadata/metadata_records.h"
 #include "server/metadata/metadata_version.h"
 
@@ -73,6 +76,14 @@ inline constexpr std::string_view kUncleanRecoveryFeature = "gneiss.unclean.reco
 
 // Never finalized. A broker that registers it enforces the configs of server/config/event_topics.h.
 inline constexpr std::string_view kEventsFeature = "gneiss.events";
+
+inline Feature DefaultReplicationFeature(const BrokerConfig& config) {
+  const auto stated = config.static_values.find(kMinIsrConfig);
+  const std::int64_t min_isr =
+      stated == config.static_values.end() ? 0 : ConfigInteger(stated->second);
+  return {kDefaultReplicationFeature, 0,
+          static_cast<std::int16_t>(std::min<std::int64_t>(min_isr + 1, INT16_MAX))};
+}
 
 // The features that our controller quorum can finalize.
 inline std::vector<Feature> QuorumFeatures() {

@@ -298,7 +298,7 @@ TEST_F(LocalControllerTest, ProducerIdsComeInBlocksThatNoRestartGivesOutAgain) {
 TEST_F(LocalControllerTest, AnInternalTopicIsMadeOnceWithKafkasSettings) {
   config_.offsets_topic_num_partitions = 7;
   const auto ensure = [this](const std::string& name) {
-    return Await(EnsureInternalTopic(*controller_, config_, name));
+    return Await(EnsureInternalTopic(*controller_, config_, controller_->image(), name));
   };
   EXPECT_TRUE(ensure("__consumer_offsets").has_value());
   const std::size_t records = log_.records().size();
@@ -309,6 +309,7 @@ TEST_F(LocalControllerTest, AnInternalTopicIsMadeOnceWithKafkasSettings) {
   EXPECT_EQ(image->Configs(ConfigResourceType::kTopic, "__consumer_offsets"),
             (ConfigMap{{"cleanup.policy", "compact"},
                        {"compression.type", "producer"},
+                       {"gneiss.replication", "auto"},
                        {"segment.bytes", "104857600"}}));
   EXPECT_TRUE(ensure("__transaction_state").has_value());
   EXPECT_TRUE(ensure("__share_group_state").has_value());

@@ -11,6 +11,16 @@ std::optional<Refusal> PlanContext::CheckQuota(std::size_t partitions) const {
                  "The client has created and deleted as many partitions as its quota allows."};
 }
 
+MetadataRecord ConfigChangeRecord(const ConfigResource& resource, std::string name,
+                                  std::optional<std::string> value) {
+  protocol::ConfigRecord record;
+  record.resource_type = static_cast<std::int8_t>(resource.first);
+  record.resource_name = resource.second;
+  record.name = std::move(name);
+  record.value = std::move(value);
+  return record;
+}
+
 Refusal AboveRecordsMax(const std::string& what) {
   return {ErrorCode::kPolicyViolation, "The request " + what + " than the " +
                                            std::to_string(kRecordsPerRequestMax) + " allowed."};

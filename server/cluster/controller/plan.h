@@ -81,6 +81,10 @@ struct PlanContext {
   std::optional<Refusal> CheckQuota(std::size_t partitions) const;
 };
 
+// No `value`: it is deleted.
+MetadataRecord ConfigChangeRecord(const ConfigResource& resource, std::string name,
+                                  std::optional<std::string> value);
+
 // Kafka's bound on the records of one request; above it the whole request is refused.
 inline constexpr std::size_t kRecordsPerRequestMax = 10'000;
 // For such a request. `what` it does more of: "creates more partitions".

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/cluster/controller/registration.h"
 
+#include <algorithm>
 #include <cstdint>
+#include <iterator>
 #include <string>
 #include <utility>
 
 #include "server/cluster/controller/features.h"
+#include "server/cluster/controller/min_isr_plan.h"
 #include "server/cluster/controller/update_features_plan.h"
 #include "server/config/listener_settings.h"
 
@@ -70,11 +73,9 @@ std::vector<MetadataRecord> BootstrapRecords(const BrokerConfig& config,
     if (feature.name == kMetadataVersionFeature || feature.name == kKraftVersionFeature) continue;
     append(feature.name, BootstrapLevel(feature, version));
   }
-  if (levels[elr] > 0) {
-    for (MetadataRecord& record : EligibleLeaderConfigs(MetadataImage(), config)) {
-      records.push_back(std::move(record));
-    }
-  }
+  std::ranges::move(config.quorum ? BootstrapMinIsr(config, levels[elr] > 0)
+                                  : EligibleLeaderConfigs(MetadataImage(), config),
+                    std::back_inserter(records));
   if (version >= kScramSince) AppendUsers(config, records);
   return records;
 }

@@ -5,7 +5,9 @@
 #include <functional>
 #include <string>
 
+#include "server/cluster/controller/features.h"
 #include "server/config/log_dirs.h"
+#include "server/metadata/default_replication.h"
 #include "server/metadata/lost_replicas.h"
 #include "server/metadata/metadata_version.h"
 #include "server/metadata/recovery_plan.h"
@@ -14,14 +16,18 @@
 namespace gneiss::server {
 namespace {
 
-bool IsFullyCordoned(const MetadataImage& image, const PlanContext& context,
-                     const BrokerImage& broker) {
-  if (!context.IsQuorum()) {
-    return broker.id == context.config.node_id && AllDirsAreCordoned(context.config, image);
+// The voters that will be brokers too, and have not registered as such.
+void AddStartingBrokers(const MetadataImage& image, const PlanContext& context,
+                        std::vector<UsableBroker>& brokers) {
+  for (const BrokerId id : context.voters) {
+    if (std::ssize(brokers) >= kDefaultReplicationFactor) return;
+    const auto voter = image.controllers().find(id);
+    const bool is_broker = voter == image.controllers().end()
+                               ? context.config.has_broker_role
+                               : SupportedRange(voter->second, kBrokerRoleFeature).max > 0;
+    if (is_broker && image.FindBroker(id) == nullptr)
+      brokers.push_back({.id = id.value(), .rack = std::nullopt, .fenced = true});
   }
-  return !broker.log_dirs.empty() && std::ranges::all_of(broker.log_dirs, [&](const Uuid& id) {
-    return std::ranges::count(broker.cordoned_log_dirs, id) > 0;
-  });
 }
 
 ReplicaList InitialIsr(const MetadataImage& image, ReplicaList replicas) {
@@ -35,20 +41,34 @@ Refusal AssignmentIncludes(const std::string& what) {
 
 }  // namespace
 
+bool IsFullyCordoned(const MetadataImage& image, const PlanContext& context,
+                     const BrokerImage& broker) {
+  if (!context.IsQuorum()) {
+    return broker.id == context.config.node_id && AllDirsAreCordoned(context.config, image);
+  }
+  return !broker.log_dirs.empty() && std::ranges::all_of(broker.log_dirs, [&](const Uuid& id) {
+    return std::ranges::count(broker.cordoned_log_dirs, id) > 0;
+  });
+}
+
 Checked<std::vector<ReplicaList>> PlaceReplicas(const MetadataImage& image,
                                                 const PlanContext& context,
                                                 const std::string& topic, std::int32_t count,
-                                                std::int16_t replication_factor) {
+                                                std::optional<std::int16_t> replication_factor) {
   std::vector<UsableBroker> brokers;
   for (const auto& [id, broker] : image.brokers()) {
     const bool is_leaving = broker.in_controlled_shutdown && !broker.fenced;
-    if (is_leaving || IsFullyCordoned(image, context, broker)) continue;
-    brokers.push_back({.id = id.value(), .rack = broker.rack, .fenced = broker.fenced});
+    if ((is_leaving && replication_factor) || IsFullyCordoned(image, context, broker)) continue;
+    brokers.push_back(
+        {.id = id.value(), .rack = broker.rack, .fenced = broker.fenced || is_leaving});
   }
-  const auto wanted = static_cast<std::size_t>(replication_factor);
+  if (!replication_factor) AddStartingBrokers(image, context, brokers);
+  const std::size_t wanted =
+      replication_factor ? static_cast<std::size_t>(*replication_factor)
+                         : std::clamp<std::size_t>(brokers.size(), 1, kDefaultReplicationFactor);
   const bool all_fenced = std::ranges::all_of(brokers, &UsableBroker::fenced);
   if (all_fenced || wanted > brokers.size()) {
-    const std::string factor = std::to_string(replication_factor);
+    const std::string factor = std::to_string(wanted);
     const std::string why =
         all_fenced ? "All brokers are currently fenced, or have all their log directories cordoned."
                    : "The target replication factor of " + factor +

@@ -15,11 +15,15 @@ using ReplicaList = std::vector<std::int32_t>;  // broker ids, the preferred lea
 
 // Places `count` new partitions of `topic` on the brokers that are not in controlled shutdown and
 // have a log directory that is not cordoned. Refused when there are fewer such brokers than
-// replicas, or all of them are fenced.
+// replicas, or all of them are fenced. Without a `replication_factor` it is the default, as far as
+// there are brokers; those that are starting or restarting count too.
 Checked<std::vector<ReplicaList>> PlaceReplicas(const MetadataImage& image,
                                                 const PlanContext& context,
                                                 const std::string& topic, std::int32_t count,
-                                                std::int16_t replication_factor);
+                                                std::optional<std::int16_t> replication_factor);
+
+bool IsFullyCordoned(const MetadataImage& image, const PlanContext& context,
+                     const BrokerImage& broker);
 
 // Checks a partition's replicas as a client named them: some, no broker twice, all registered and
 // with a log directory that is not cordoned.

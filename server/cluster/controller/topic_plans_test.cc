@@ -151,6 +151,7 @@ TEST_F(TopicPlansTest, MinusOneMeansTheBrokersDefaults) {
   EXPECT_EQ(CreateOne(Topic("orders", -1, -1)), ErrorCode::kNone);
   EXPECT_EQ(PartitionsOf("orders"), 4U);
   config_.default_replication_factor = 3;
+  config_.static_values["default.replication.factor"] = "3";
   EXPECT_EQ(CreateOne(Topic("bills", -1, -1)), ErrorCode::kInvalidReplicationFactor);
 }
 

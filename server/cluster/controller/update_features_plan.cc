@@ -10,6 +10,7 @@
 
 #include "server/cluster/controller/features.h"
 #include "server/config/config_schema.h"
+#include "server/metadata/default_replication.h"
 
 namespace gneiss::server {
 namespace {
@@ -20,8 +21,6 @@ using Update = UpdateFeaturesRequest::FeatureUpdateKey;
 constexpr std::int8_t kUpgrade = 1;
 constexpr std::int8_t kSafeDowngrade = 2;
 constexpr std::int8_t kUnsafeDowngrade = 3;
-
-constexpr std::string_view kMinInsyncReplicas = "min.insync.replicas";
 
 // v0 knows a flag only.
 std::int8_t DirectionOf(const Update& update, std::int16_t version) {
@@ -115,15 +114,6 @@ std::optional<std::string> WhyNot(const MetadataImage& image, const PlanContext&
   return std::nullopt;
 }
 
-MetadataRecord Config(const std::string& broker, std::optional<std::string> value) {
-  protocol::ConfigRecord record;
-  record.resource_type = static_cast<std::int8_t>(ConfigResourceType::kBroker);
-  record.resource_name = broker;
-  record.name = kMinInsyncReplicas;
-  record.value = std::move(value);
-  return record;
-}
-
 Plan<protocol::UpdateFeaturesResponse> RefuseAll(const std::string& why) {
   Plan<protocol::UpdateFeaturesResponse> plan;
   Refuse(plan.response,
@@ -136,18 +126,19 @@ Plan<protocol::UpdateFeaturesResponse> RefuseAll(const std::string& why) {
 
 std::vector<MetadataRecord> EligibleLeaderConfigs(const MetadataImage& image,
                                                   const BrokerConfig& config) {
-  const std::string name(kMinInsyncReplicas);
+  const std::string name(kMinIsrConfig);
   std::vector<MetadataRecord> records;
   if (!image.Configs(ConfigResourceType::kBroker, "").contains(name)) {
     const auto given = config.static_values.find(name);
-    const std::string_view otherwise = *FindBrokerKey(kMinInsyncReplicas)->default_value;
-    records.push_back(
-        Config("", given != config.static_values.end() ? given->second : std::string(otherwise)));
+    const std::string_view otherwise = *FindBrokerKey(kMinIsrConfig)->default_value;
+    records.push_back(ConfigChangeRecord(
+        {ConfigResourceType::kBroker, ""}, name,
+        given != config.static_values.end() ? given->second : std::string(otherwise)));
   }
   for (const auto& [resource, configs] : image.all_configs()) {
     const auto& [type, broker] = resource;
     if (type != ConfigResourceType::kBroker || broker.empty() || !configs.contains(name)) continue;
-    records.push_back(Config(broker, std::nullopt));
+    records.push_back(ConfigChangeRecord(resource, name, std::nullopt));
   }
   return records;
 }

@@ -8,6 +8,7 @@
 #include "server/base/text.h"
 #include "server/config/config_schema.h"
 #include "server/config/properties.h"
+#include "server/metadata/default_replication.h"
 #include "server/metadata/metadata_recovery.h"
 
 namespace gneiss::server {
@@ -93,7 +94,7 @@ void WarnOfClusterConfigs(const BrokerConfig& config, const MetadataImage& befor
   const auto in_force = min_isr_in(after.Configs(ConfigResourceType::kBroker, ""));
   if (!in_force || in_force == min_isr_in(before.Configs(ConfigResourceType::kBroker, ""))) return;
   const auto in_file = min_isr_in(config.static_values);
-  LOG_IF(WARNING, in_file > in_force)
+  LOG_IF(WARNING, in_file > in_force && MinIsrSource(after) == kMinIsrOfOperator)
       << "min.insync.replicas=" << *in_file
       << " in this node's settings has no effect: the cluster-wide value is " << *in_force
       << ". Run kafka-configs --entity-type brokers --entity-default --alter --add-config "

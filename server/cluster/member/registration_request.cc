@@ -31,6 +31,8 @@ protocol::BrokerRegistrationRequest DescribeSelf(const BrokerConfig& config,
   for (const Feature& feature : MemberFeatures()) {
     request.features.push_back({std::string(feature.name), feature.min, feature.max});
   }
+  const Feature replication = DefaultReplicationFeature(config);
+  request.features.push_back({std::string(replication.name), replication.min, replication.max});
   if (HasTieredStorage(config))
     request.features.push_back({std::string(kTieredStorageFeature), 0, kTieredStorageLevel});
   return request;

@@ -15,6 +15,7 @@
 #include "server/cluster/controller/replication/leader_election.h"
 #include "server/config/effective_config.h"
 #include "server/metadata/broker_address.h"
+#include "server/metadata/default_replication.h"
 #include "server/net/client/calls/list_offsets.h"
 
 namespace gneiss::server {
@@ -123,7 +124,7 @@ UncleanRecovery::Offlines UncleanRecovery::FindOffline(const MetadataImage& imag
       const ConfigMap& configs = image.Configs(ConfigResourceType::kTopic, name);
       const auto replicas = static_cast<std::int32_t>(state.replicas.size());
       const std::int32_t min_isr =
-          ResolveTopicConfig(parts_.config, image, configs).min_insync_replicas;
+          MinIsrOf(ResolveTopicConfig(parts_.config, image, configs), state);
       offlines.push_back(
           {.tp = {name, PartitionId(static_cast<std::int32_t>(i))},
            .topic_id = topic->id,

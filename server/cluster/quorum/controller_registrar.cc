@@ -7,6 +7,7 @@
 
 #include <glog/logging.h>
 
+#include "server/cluster/controller/features.h"
 #include "server/cluster/controller/replication/controller_plans.h"
 #include "server/metadata/metadata_version.h"
 
@@ -18,11 +19,14 @@ constexpr std::chrono::milliseconds kRegistrationRetry{100};
 constexpr std::chrono::milliseconds kRejectedRegistrationRetry{5000};
 
 protocol::ControllerRegistrationRequest DescribeController(
-    BrokerId self, const std::vector<ListenerConfig>& listeners) {
+    const BrokerConfig& config, const std::vector<ListenerConfig>& listeners) {
   protocol::ControllerRegistrationRequest request;
-  request.controller_id = self.value();
+  request.controller_id = config.node_id.value();
   request.incarnation_id = Uuid::Random();
   request.features = ControllerFeatures();
+  const Feature replication = DefaultReplicationFeature(config);
+  request.features.push_back({std::string(replication.name), replication.min, replication.max});
+  if (config.has_broker_role) request.features.push_back({std::string(kBrokerRoleFeature), 0, 1});
   for (const ListenerConfig& listener : listeners) {
     request.listeners.push_back({listener.name, listener.host, listener.port,
                                  static_cast<std::int16_t>(listener.protocol)});
@@ -32,11 +36,11 @@ protocol::ControllerRegistrationRequest DescribeController(
 
 }  // namespace
 
-ControllerRegistrar::ControllerRegistrar(BrokerId self,
+ControllerRegistrar::ControllerRegistrar(const BrokerConfig& config,
                                          const std::vector<ListenerConfig>& listeners,
                                          PeerOptions options, const RaftService& raft,
                                          SubmitLocally submit_locally)
-    : request_(DescribeController(self, listeners)),
+    : request_(DescribeController(config, listeners)),
       options_(std::move(options)),
       raft_(raft),
       submit_locally_(std::move(submit_locally)) {

@@ -23,7 +23,7 @@ class ControllerRegistrar {
   using SubmitLocally = std::function<void(const protocol::ControllerRegistrationRequest&)>;
 
   // `raft` outlives it.
-  ControllerRegistrar(BrokerId self, const std::vector<ListenerConfig>& listeners,
+  ControllerRegistrar(const BrokerConfig& config, const std::vector<ListenerConfig>& listeners,
                       PeerOptions options, const RaftService& raft, SubmitLocally submit_locally);
 
   void Start();

@@ -12,8 +12,10 @@
 
 #include "server/base/burst_log.h"
 #include "server/cluster/controller/delegation_tokens_plan.h"
+#include "server/cluster/controller/min_isr_plan.h"
 #include "server/cluster/controller/replication/controller_plans.h"
 #include "server/cluster/controller/replication/partition_planner.h"
+#include "server/cluster/controller/replication/replica_growth.h"
 #include "server/metadata/recovery_plan.h"
 
 namespace gneiss::server {
@@ -27,7 +29,8 @@ ControllerTerm::ControllerTerm(const Parts& parts, const MetadataImagePtr& commi
       last_ran_at_(parts.clock.SinceBoot()),
       preferred_elections_at_(now),
       unclean_elections_at_(now),
-      token_expiry_at_(now) {
+      token_expiry_at_(now),
+      growth_at_(now) {
   const RaftStatus status = parts.voter.status();
   for (const RaftNodeStatus& node : status.nodes) {
     if (node.id == previous_leader && node.silence) sessions_.Backdate(node.id, *node.silence);
@@ -135,6 +138,7 @@ void ControllerTerm::Tick(TickTime now) {
   DetectPause();
   if (!Activate()) return;
   EndSessions(now);
+  ApplyReplicationDefaults(now);
   RunPeriodicTasks(now);
   log_ends_.Tick(image(), now);
 }
@@ -152,6 +156,22 @@ void ControllerTerm::EndSessions(TickTime now) {
               << (timed_out ? "session has timed out" : "process has ended")
               << " broker=" << broker;
   }
+}
+
+void ControllerTerm::ApplyReplicationDefaults(TickTime now) {
+  constexpr std::chrono::milliseconds kGrowthInterval{500};  // a check visits every partition
+  if (image().offset() == replication_checked_at_) return;
+  const PlanContext context = ContextOf();
+  if (!Append(PlanClusterMinIsr(image(), context), Batching::kAtomic) ||
+      now - growth_at_ < kGrowthInterval)
+    return;
+  growth_at_ = now;
+  const std::vector<MetadataRecord> growth = PlanReplicaGrowth(image(), context);
+  if (!Append(growth, Batching::kSplittable)) return;
+  replication_checked_at_ = image().offset();
+  if (!growth.empty())
+    LOG_BURST(INFO, "controller: adding replicas to topics without a stated factor")
+        << " partitions=" << growth.size();
 }
 
 void ControllerTerm::RunPeriodicTasks(TickTime now) {

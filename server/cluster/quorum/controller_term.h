@@ -60,6 +60,7 @@ class ControllerTerm {
   Status Activate();
   void DetectPause();
   void EndSessions(TickTime now);
+  void ApplyReplicationDefaults(TickTime now);
   void RunPeriodicTasks(TickTime now);
   // Returns whether there are no further elections of this kind to be made.
   bool AppendElections(const std::vector<MetadataRecord>& records);
@@ -76,6 +77,8 @@ class ControllerTerm {
   TickTime preferred_elections_at_;  // when each periodic task last ran
   TickTime unclean_elections_at_;
   TickTime token_expiry_at_;
+  TickTime growth_at_;
+  Offset replication_checked_at_ = kNoOffset;  // of the image
 };
 
 }  // namespace gneiss::server

@@ -24,7 +24,7 @@ class QuorumController::Impl {
                .defer = [&raft](RaftService::Task task) { raft.Post(std::move(task)); },
                .publish = [this](const MetadataImagePtr& after) { Publish(after); },
                .seed = std::random_device()()}),
-        registrar_(config.node_id, options.advertised_listeners, options.to_controllers, raft,
+        registrar_(config, options.advertised_listeners, options.to_controllers, raft,
                    [this](const protocol::ControllerRegistrationRequest& request) {
                      RegisterSelf(request);
                    }) {}

@@ -100,8 +100,8 @@ std::vector<RoutingSharePersister::CallPtr> RoutingSharePersister::TakeRetries(T
 }
 
 boost::asio::awaitable<void> RoutingSharePersister::CreateTopic() {
-  const Status created =
-      co_await EnsureInternalTopic(parts_.controller, parts_.config, kShareStateTopic);
+  const Status created = co_await EnsureInternalTopic(parts_.controller, parts_.config,
+                                                      parts_.metadata.image(), kShareStateTopic);
   if (!created) {
     LOG_EVERY_T(WARNING, 10) << created.error().detail;
   }

@@ -13,6 +13,8 @@
 #include "server/cluster/controller/internal_topics.h"
 #include "server/cluster/member/peer_calls.h"
 #include "server/config/effective_config.h"
+#include "server/config/replication_defaults.h"
+#include "server/metadata/default_replication.h"
 #include "server/net/dispatch/broker.h"
 #include "server/registry/service/schemas_leader.h"
 
@@ -96,12 +98,18 @@ Status SchemasTopic::CheckWritable() const {
 }
 
 Status SchemasTopic::Create() const {
-  const auto brokers = std::ssize(parts_.broker.metadata().image()->brokers());
+  const MetadataImagePtr image = parts_.broker.metadata().image();
+  const auto brokers = std::ssize(image->brokers());
   const auto replicas = static_cast<std::int16_t>(std::clamp<std::int64_t>(
       parts_.peers != nullptr ? brokers : 1, 1, config().replication_factor));
   protocol::CreateTopicsRequest::CreatableTopic topic{config().topic, 1, replicas, {}, {}};
   topic.configs = {{"cleanup.policy", "compact"}, {"unclean.leader.election.enable", "false"}};
   if (replicas >= 3) topic.configs.push_back({"min.insync.replicas", "2"});
+  const bool may_grow = TakesReplicationConfig(parts_.broker.config(), *image);
+  if (may_grow && replicas < config().replication_factor) {
+    if (config().replication_factor == kDefaultReplicationFactor) topic.replication_factor = -1;
+    topic.configs.push_back({kReplicationConfig, kAutoReplication});
+  }
   const auto result = BlockOn(SubmitTopic(parts_.broker.controller(), std::move(topic)));
   const ErrorCode code = protocol::ErrorCodeFromWire(result.error_code);
   if (code == ErrorCode::kTopicAlreadyExists) return {};
@@ -109,7 +117,7 @@ Status SchemasTopic::Create() const {
     return Fail(Errc::kStorage, "cannot create topic " + config().topic + ": " +
                                     result.error_message.value_or(std::string(ToString(code))));
   }
-  LOG_IF(WARNING, parts_.peers != nullptr && replicas < config().replication_factor)
+  LOG_IF(WARNING, !may_grow && replicas < config().replication_factor)
       << "schema registry: too few brokers for the configured replication factor topic="
       << config().topic << " replicas=" << replicas;
   return {};

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/replica/health/replica_plan.h"
 
+#include "server/metadata/default_replication.h"
 #include "server/metadata/lost_replicas.h"
 
 namespace gneiss::server {
@@ -35,7 +36,7 @@ ReplicaPlan PlanForReplica(const engine::ReplicaHealth& health, const PartitionI
   const bool tries_both = failed_repairs >= kPreferredRepairAttempts;
   plan.patches = health.is_unreadable && (!topic.cleanup_compact || tries_both);
   if (health.Has(kPatched) || (health.is_unreadable && (topic.cleanup_compact || tries_both)))
-    plan.replacement = ReplacementOf(partition, self, topic.min_insync_replicas);
+    plan.replacement = ReplacementOf(partition, self, MinIsrOf(topic, partition));
   plan.leaves_isr = health.Has(kNeedsReplacement);
   // Once the controllers know it as lost, no leader adds it to the ISR.
   plan.is_discarded = plan.leaves_isr && IsLost(partition, self) && CanRefetch(partition, self);

@@ -2,6 +2,7 @@
 #include "server/replica/replication/led_partitions.h"
 
 #include <utility>
+#include "server/metadata/default_replication.h"
 
 namespace gneiss::server {
 namespace {
@@ -25,7 +26,7 @@ std::shared_ptr<ReplicaSet> LedPartitions::BecomeLeader(const Partition& partiti
                                                         const PartitionImage& image) {
   const Key key{partition.topic_id, partition.tp.partition};
   const TimePoint now = Clock::System().Now();
-  const std::int32_t min_insync_replicas = partition.config->min_insync_replicas;
+  const std::int32_t min_insync_replicas = MinIsrOf(*partition.config, image);
   const bool throttled = partition.config->leader_throttled.Has(partition.tp.partition);
   std::shared_ptr<ReplicaSet> set = Find(key);
   if (image.replicas.size() > 1) {

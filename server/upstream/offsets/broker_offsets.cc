@@ -38,8 +38,10 @@ std::span<const T> ChunkAt(const std::vector<T>& all, std::size_t begin) {
 }
 
 boost::asio::awaitable<void> CreateOffsetsTopic(Controller* controller, const BrokerConfig* config,
+                                                MetadataImagePtr image,
                                                 std::move_only_function<void(Status)> done) {
-  Status created = co_await EnsureInternalTopic(*controller, *config, kOffsetsTopic);
+  Status created =
+      co_await EnsureInternalTopic(*controller, *config, std::move(image), kOffsetsTopic);
   done(std::move(created));
 }
 
@@ -115,7 +117,8 @@ Result<BrokerId> BrokerOffsets::FindCoordinator(const std::string& group) {
   if (!parts_.groups.PartitionOf(group)) {
     GNEISS_RETURN_IF_ERROR(Await<void>([this](auto done) {
       Supervise(parts_.tasks, parts_.loop, "offsets topic",
-                CreateOffsetsTopic(&parts_.controller, &parts_.config, std::move(done)));
+                CreateOffsetsTopic(&parts_.controller, &parts_.config, parts_.metadata.image(),
+                                   std::move(done)));
     }));
   }
   if (parts_.peers == nullptr) return parts_.config.node_id;

@@ -8,13 +8,21 @@
 #include "server/cluster/controller/features.h"
 #include "server/config/config_schema.h"
 #include "server/config/effective_config.h"
+#include "server/metadata/default_replication.h"
 #include "server/metadata/metadata_fold.h"
 
 namespace gneiss::server {
 namespace {
 
-constexpr const char* kMinIsrConfig = "min.insync.replicas";
 constexpr const char* kUncleanElectionConfig = "unclean.leader.election.enable";
+
+// Never more than a leader applies, so this node's file counts only without a cluster-wide value.
+std::string DefaultMinIsr(const BrokerConfig& config, const MetadataImage& image) {
+  const ConfigMap& cluster = image.Configs(ConfigResourceType::kBroker, "");
+  const auto stored = cluster.find(kMinIsrConfig);
+  return stored != cluster.end() ? stored->second
+                                 : BrokerSettingInForce(config, image, kMinIsrConfig);
+}
 
 }  // namespace
 
@@ -29,7 +37,7 @@ PartitionPlanner::PartitionPlanner(const MetadataImage& image, const BrokerConfi
     : image_(image),
       records_(records),
       elr_enabled_(image.FeatureLevel(kEligibleLeaderReplicasFeature) > 0),
-      default_min_isr_(BrokerSettingInForce(config, image, kMinIsrConfig)),
+      default_min_isr_(DefaultMinIsr(config, image)),
       default_unclean_(BrokerSettingInForce(config, image, kUncleanElectionConfig)) {}
 
 const PartitionImage* PartitionPlanner::Find(const TopicImage& topic, PartitionId id) const {
@@ -47,7 +55,7 @@ PartitionChange PartitionPlanner::Begin(const TopicImage& topic, PartitionId id)
           .target = current,
           .topic_id = topic.id,
           .id = id,
-          .min_isr = min_isr_,
+          .min_isr = static_cast<std::size_t>(MinIsrOf(min_isr_, has_default_min_isr_, current)),
           .elr_enabled = elr_enabled_,
           .election = election_};
 }
@@ -68,10 +76,13 @@ void PartitionPlanner::ReadConfigs(const TopicImage& topic) {
     const auto found = overrides.find(name);
     return found == overrides.end() ? otherwise : std::string_view(found->second);
   };
-  // As in Kafka, partition 0 stands for the replication factor of the topic.
-  const auto min_isr = std::min<std::int64_t>(ConfigInteger(value(kMinIsrConfig, default_min_isr_)),
-                                              std::ssize(topic.partitions.front().replicas));
-  min_isr_ = static_cast<std::size_t>(std::max<std::int64_t>(1, min_isr));
+  has_default_min_isr_ =
+      !overrides.contains(kMinIsrConfig) && MinIsrSource(image_) == kMinIsrOfDefault;
+  // For a stated value, as in Kafka, partition 0 stands for the replication factor of the topic.
+  const std::int64_t replicas =
+      has_default_min_isr_ ? INT32_MAX : std::ssize(topic.partitions.front().replicas);
+  const std::int64_t configured = ConfigInteger(value(kMinIsrConfig, default_min_isr_));
+  min_isr_ = static_cast<std::int32_t>(std::max<std::int64_t>(1, std::min(configured, replicas)));
   election_ = ConfigBoolean(value(kUncleanElectionConfig, default_unclean_))
                   ? ElectionKind::kUnclean
                   : ElectionKind::kOnline;

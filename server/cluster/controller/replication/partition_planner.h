@@ -69,7 +69,8 @@ class PartitionPlanner {
   std::map<std::pair<Uuid, PartitionId>, PartitionImage> changed_;
   // The topic of the last change, and its configs.
   const TopicImage* topic_ = nullptr;
-  std::size_t min_isr_ = 1;
+  std::int32_t min_isr_ = 1;
+  bool has_default_min_isr_ = false;
   ElectionKind election_ = ElectionKind::kOnline;
 };
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -11,6 +12,8 @@
 #include "server/cluster/controller/reassignments.h"
 #include "server/cluster/controller/replication/leader_election.h"
 #include "server/cluster/controller/replication/partition_planner.h"
+#include "server/config/replication_defaults.h"
+#include "server/metadata/default_replication.h"
 #include "server/metadata/lost_replicas.h"
 #include "server/metadata/metadata_version.h"
 #include "server/metadata/recovery_plan.h"
@@ -150,23 +153,6 @@ ErrorCode AssignDirectory(PartitionPlanner& planner, const TopicImage* topic, Pa
   return ErrorCode::kNone;
 }
 
-void StartReassignment(PartitionChange& change, const std::vector<BrokerId>& replicas) {
-  std::vector<BrokerId> adding = BrokersExcept(replicas, change.current.replicas);
-  std::vector<BrokerId> removing = BrokersExcept(change.current.replicas, replicas);
-  std::ranges::sort(adding);
-  std::ranges::sort(removing);
-  PartitionImage& target = change.target;
-  target.replicas = replicas;
-  target.replicas.insert(target.replicas.end(), removing.begin(), removing.end());
-  // A replica that an earlier reassignment has removed may still be listed, but its log is gone.
-  target.eligible_leader_replicas = BrokersExcept(target.eligible_leader_replicas, adding);
-  target.last_known_elr = BrokersExcept(target.last_known_elr, adding);
-  // As in Kafka, an empty list does not replace that of a reassignment in progress.
-  if (!adding.empty()) target.adding_replicas = std::move(adding);
-  if (!removing.empty()) target.removing_replicas = std::move(removing);
-  change.election = ElectionKind::kOnline;
-}
-
 std::optional<Refusal> CancelReassignment(PartitionChange& change) {
   PartitionImage& target = change.target;
   const auto was_complete = [&target](BrokerId id) {
@@ -201,6 +187,23 @@ std::optional<Refusal> CheckSameReplicationFactor(const PartitionImage& partitio
 }
 
 }  // namespace
+
+void StartReassignment(PartitionChange& change, const std::vector<BrokerId>& replicas) {
+  std::vector<BrokerId> adding = BrokersExcept(replicas, change.current.replicas);
+  std::vector<BrokerId> removing = BrokersExcept(change.current.replicas, replicas);
+  std::ranges::sort(adding);
+  std::ranges::sort(removing);
+  PartitionImage& target = change.target;
+  target.replicas = replicas;
+  target.replicas.insert(target.replicas.end(), removing.begin(), removing.end());
+  // A replica that an earlier reassignment has removed may still be listed, but its log is gone.
+  target.eligible_leader_replicas = BrokersExcept(target.eligible_leader_replicas, adding);
+  target.last_known_elr = BrokersExcept(target.last_known_elr, adding);
+  // As in Kafka, an empty list does not replace that of a reassignment in progress.
+  if (!adding.empty()) target.adding_replicas = std::move(adding);
+  if (!removing.empty()) target.removing_replicas = std::move(removing);
+  change.election = ElectionKind::kOnline;
+}
 
 Plan<protocol::AlterPartitionResponse> PlanAlterPartition(
     const MetadataImage& image, const PlanContext& context, std::int16_t version,
@@ -265,6 +268,7 @@ Plan<protocol::AlterPartitionReassignmentsResponse> PlanAlterReassignments(
     const protocol::AlterPartitionReassignmentsRequest& request) {
   Plan<protocol::AlterPartitionReassignmentsResponse> plan;
   PartitionPlanner planner(image, context.config, plan.records);
+  std::set<std::string> fixed;  // an operator has chosen fewer replicas than they would be given
   const auto reassign = [&](const TopicImage& topic, PartitionId id,
                             const std::optional<ReplicaList>& target) {
     PartitionChange change = planner.Begin(topic, id);
@@ -277,10 +281,19 @@ Plan<protocol::AlterPartitionReassignmentsResponse> PlanAlterReassignments(
     } else {
       refusal = CancelReassignment(change);
     }
-    if (!refusal) planner.Add(std::move(change));
+    if (refusal) return refusal;
+    if (target && std::ssize(*target) < kDefaultReplicationFactor &&
+        CheckSameReplicationFactor(change.current, target->size()))
+      fixed.insert(topic.name);
+    planner.Add(std::move(change));
     return refusal;
   };
   plan.response = AnswerAlterReassignments(image, context, request, reassign);
+  for (const std::string& topic : fixed) {
+    if (ReplicationModeOf(context.config, image, topic) == kFixedReplication) continue;
+    plan.records.push_back(ConfigChangeRecord({ConfigResourceType::kTopic, topic},
+                                              kReplicationConfig, kFixedReplication));
+  }
   return plan;
 }
 

@@ -7,6 +7,7 @@
 #include "protocol/messages/alter_partition_reassignments.h"
 #include "protocol/messages/assign_replicas_to_dirs.h"
 #include "server/cluster/controller/plan.h"
+#include "server/cluster/controller/replication/partition_change.h"
 
 // Changes of single partitions. Their records are independent, and may be split over batches.
 // Threads: any.
@@ -24,5 +25,8 @@ Plan<protocol::AssignReplicasToDirsResponse> PlanAssignReplicasToDirs(
 Plan<protocol::AlterPartitionReassignmentsResponse> PlanAlterReassignments(
     const MetadataImage& image, const PlanContext& context,
     const protocol::AlterPartitionReassignmentsRequest& request);
+
+// Makes `replicas` the target of the partition.
+void StartReassignment(PartitionChange& change, const std::vector<BrokerId>& replicas);
 
 }  // namespace gneiss::server
