@@ -10,6 +10,7 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/config_records.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/controller_config.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/effective_config.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/protective_settings.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/replication_defaults.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/unread_settings.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_config.cc

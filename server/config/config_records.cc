@@ -60,7 +60,9 @@ void IgnoreInvalidConfig(MetadataRecord& record, const BrokerConfig* broker) {
       << " entity="
       << (config->resource_name.empty() ? "<default>" : Quotable(config->resource_name))
       << " name=" << Quotable(config->name) << " error=\"" << *why << '"';
-  config->value.reset();
+  // Without the config, a shorter retention might apply than was meant.
+  const bool is_retention = config->name == "retention.ms" || config->name == "log.retention.ms";
+  config->value = is_retention ? std::optional<std::string>("-1") : std::nullopt;
 }
 
 }  // namespace gneiss::server

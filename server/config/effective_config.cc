@@ -12,6 +12,7 @@
 #include "server/config/client_metrics_config.h"
 #include "server/config/event_topics.h"
 #include "server/config/log_levels.h"
+#include "server/config/protective_settings.h"
 #include "server/config/tiering_rules.h"
 #include "server/metadata/default_replication.h"
 #include "server/metadata/remote_configs.h"
@@ -39,14 +40,15 @@ constexpr Coarser kCoarser[] = {
 };
 
 bool IsHiddenBrokerConfig(const std::string& name) {
-  return ParseLinkAlias(name) || IsRemoteStateConfig(name) || IsReplicationStateConfig(name);
+  return ParseLinkAlias(name) || IsRemoteStateConfig(name) || IsControllerStateConfig(name);
 }
 
 // The layers above a key's default, strongest first.
 class Layers {
  public:
   Layers(const BrokerConfig& broker, const MetadataImage& image)
-      : node_(image.Configs(ConfigResourceType::kBroker, std::to_string(broker.node_id.value()))),
+      : image_(image),
+        node_(image.Configs(ConfigResourceType::kBroker, std::to_string(broker.node_id.value()))),
         cluster_(image.Configs(ConfigResourceType::kBroker, "")),
         file_(broker.static_values),
         adopted_(*broker.adopted),
@@ -58,8 +60,9 @@ class Layers {
     if (key == nullptr) return std::nullopt;
     if (name == "default.replication.factor" && default_factor_ > 1)
       return default_factor_ == 2 ? "2" : "3";
-    const auto adopted = adopted_.Find(name);
-    return adopted ? adopted : key->default_value;
+    if (const auto adopted = adopted_.Find(name)) return adopted;
+    const auto kept = name.starts_with("log.") ? KeptSetting(image_, name) : std::nullopt;
+    return kept && !IsStatedIn(file_, std::string(name)) ? kept : key->default_value;
   }
 
   void Collect(std::string_view name, std::vector<ConfigSynonym>& out) const {
@@ -143,6 +146,7 @@ class Layers {
       out.push_back({std::string(name), std::string(*value), ConfigSource::kDefault});
   }
 
+  const MetadataImage& image_;
   const ConfigMap& node_;
   const ConfigMap& cluster_;
   const ConfigMap& file_;

@@ -13,6 +13,7 @@
 #include "server/cluster/controller/log_replay.h"
 #include "server/config/broker_config_parser.h"
 #include "server/config/config_schema.h"
+#include "server/config/protective_settings.h"
 #include "server/config/tiering_rules.h"
 
 namespace gneiss::server {
@@ -49,15 +50,14 @@ Result<BrokerConfig> EmbeddedConfig(const std::string& directory, ConfigMap sett
     if (BrokerKeyOf(name).type != ConfigType::kUnknown) continue;
     return Fail(Errc::kInvalidArgument, name + " is not a broker setting.");
   }
-  // Kafka's seven days would delete records that the directory's broker is configured to keep. The
-  // settings in minutes and milliseconds take precedence over this one.
-  settings.try_emplace("log.retention.hours", "-1");
   GNEISS_ASSIGN_OR_RETURN(ParsedBrokerConfig parsed, ParseBrokerConfig(settings));
   if (parsed.config.quorum || settings.contains("log.dirs") || settings.contains("log.dir")) {
     return Fail(Errc::kInvalidArgument,
                 "The library opens one directory of a standalone broker: leave out log.dirs and "
                 "the settings of a cluster.");
   }
+  // Kafka's seven days would delete records that the directory's broker is configured to keep.
+  if (!IsStatedIn(settings, kRetentionMs)) parsed.config.adopted->Set({{kRetentionMs, "-1"}});
   parsed.config.log_dirs = {directory};
   GNEISS_RETURN_IF_ERROR(RepairAndFindDataOf(parsed.config));
   AddFirstUsers(parsed.config);

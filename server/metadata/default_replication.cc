@@ -8,6 +8,12 @@ bool HasDefaultReplication(const MetadataImage& image) {
   return image.Configs(ConfigResourceType::kBroker, "").contains(kInternalMinIsrConfig);
 }
 
+std::optional<std::string_view> KeptSetting(const MetadataImage& image, std::string_view name) {
+  const ConfigMap& cluster = image.Configs(ConfigResourceType::kBroker, "");
+  const auto found = cluster.find(std::string(kKeptPrefix).append(name));
+  return found == cluster.end() ? std::nullopt : std::optional<std::string_view>(found->second);
+}
+
 std::string_view MinIsrSource(const MetadataImage& image) {
   const ConfigMap& cluster = image.Configs(ConfigResourceType::kBroker, "");
   const auto found = cluster.find(kMinIsrSourceConfig);

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 
 #include "server/metadata/metadata_image.h"
@@ -29,8 +30,13 @@ inline constexpr char kMinIsrOfOperator[] = "operator";
 // Another one, present once the internal topics no longer have the 1 of a standalone broker.
 inline constexpr char kInternalMinIsrConfig[] = "gneiss.internal.min.isr.checked";
 
-constexpr bool IsReplicationStateConfig(std::string_view name) {
-  return name == kMinIsrSourceConfig || name == kInternalMinIsrConfig;
+// Others, followed by the name of a setting (server/cluster/controller/retention_plan.h).
+inline constexpr std::string_view kKeptPrefix = "gneiss.kept.";
+
+// Only the controller writes these.
+constexpr bool IsControllerStateConfig(std::string_view name) {
+  return name == kMinIsrSourceConfig || name == kInternalMinIsrConfig ||
+         name.starts_with(kKeptPrefix);
 }
 
 // Features that are never finalized. A node that registers the first one knows all of the above.
@@ -41,6 +47,7 @@ inline constexpr std::string_view kBrokerRoleFeature = "gneiss.broker.role";
 
 // Whether the controllers take kReplicationConfig. Kafka's do not.
 bool HasDefaultReplication(const MetadataImage& image);
+std::optional<std::string_view> KeptSetting(const MetadataImage& image, std::string_view name);
 // Empty if the cluster-wide value has no source.
 std::string_view MinIsrSource(const MetadataImage& image);
 

@@ -19,6 +19,7 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/metadata_snapshots.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/min_isr_plan.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/plan.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/retention_plan.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/producer_id_allocator.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/quorum_view.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/reassignments.cc

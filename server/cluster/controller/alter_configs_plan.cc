@@ -101,9 +101,9 @@ template <class Resource>
 void NoteMinIsrSource(const ConfigResource& resource, const Resource& wire, const ConfigMap& before,
                       ConfigMap& after) {
   if (resource != ConfigResource(ConfigResourceType::kBroker, "")) return;
-  std::erase_if(after, [](const auto& config) { return IsReplicationStateConfig(config.first); });
+  std::erase_if(after, [](const auto& config) { return IsControllerStateConfig(config.first); });
   for (const auto& config : before) {
-    if (IsReplicationStateConfig(config.first)) after.insert(config);
+    if (IsControllerStateConfig(config.first)) after.insert(config);
   }
   if (!after.contains(kMinIsrConfig)) {
     after.erase(kMinIsrSourceConfig);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/cluster/controller/local_controller.h"
 
+#include <algorithm>
+#include <iterator>
 #include <span>
 #include <type_traits>
 #include <utility>
@@ -18,6 +20,7 @@
 #include "server/cluster/controller/refused_answers.h"
 #include "server/cluster/controller/registration.h"
 #include "server/cluster/controller/request_plans.h"
+#include "server/cluster/controller/retention_plan.h"
 #include "server/cluster/controller/standalone_responses.h"
 #include "server/cluster/controller/tiering_plan.h"
 #include "server/config/tiering_rules.h"
@@ -163,6 +166,7 @@ Status LocalController::Register() {
   if (!HasTieredStorage(config_)) GNEISS_RETURN_IF_ERROR(CheckHasNoTieredTopics(*image()));
   GNEISS_ASSIGN_OR_RETURN(std::vector<MetadataRecord> records,
                           RegistrationRecords(*image(), config_, log_.log_end()));
+  std::ranges::move(PlanKeptRetention(*image(), config_), std::back_inserter(records));
   if (HasTieredStorage(config_)) PlanRemoteOwner(*image(), config_.node_id, records);
   GNEISS_RETURN_IF_ERROR(WriteAtStart(records));
   const std::vector<Uuid> log_dirs = image()->brokers().at(config_.node_id).log_dirs;

@@ -62,13 +62,13 @@ TEST_F(QuorumFollowerTest, TheLogLeadsToAnImageThatFollowsIt) {
 }
 
 // Controllers take any value for a broker. Read as 0, this one deleted all records.
-TEST_F(QuorumFollowerTest, ARetentionWithAUnitIsIgnoredAndLoggedOnce) {
+TEST_F(QuorumFollowerTest, ARetentionWithAUnitKeepsAllAndIsLoggedOnce) {
   const testing::CapturedLog log;
   SetConfig(ConfigResourceType::kBroker, "", "log.retention.ms", "7d");
   SetConfig(ConfigResourceType::kBroker, "", "log.retention.bytes", "5000");
   Follow();
   const TopicConfig topic = ResolveTopicConfig(config_, *image_, {});
-  EXPECT_EQ(topic.retention_ms, TopicConfig().retention_ms);
+  EXPECT_EQ(topic.retention_ms, -1);
   EXPECT_EQ(topic.retention_bytes, 5000);
   EXPECT_EQ(log.Count("Invalid value 7d for configuration log.retention.ms"), 1);
 }
@@ -89,7 +89,11 @@ TEST_F(QuorumFollowerTest, NoInvalidOrReadOnlyBrokerConfigReachesTheImageFromASn
   SetConfig(ConfigResourceType::kTopic, "a", "retention.ms", "7d");
   quorum_.TakeSnapshot();
   Follow();
-  EXPECT_EQ(image_->all_configs().size(), 0U);
+  EXPECT_EQ(image_->all_configs().size(), 3U);
+  for (const auto& [resource, configs] : image_->all_configs()) {
+    const bool is_topic = resource.first == ConfigResourceType::kTopic;
+    EXPECT_EQ(configs, (ConfigMap{{is_topic ? "retention.ms" : "log.retention.ms", "-1"}}));
+  }
 }
 
 TEST_F(QuorumFollowerTest, AConnectionLimitThatLocksEverybodyOutIsIgnored) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "server/cluster/controller/features.h"
+#include "server/cluster/controller/retention_plan.h"
 #include "server/cluster/controller/tiering_plan.h"
 #include "server/config/listener_config.h"
 #include "server/config/tiering_rules.h"
@@ -33,6 +34,8 @@ protocol::BrokerRegistrationRequest DescribeSelf(const BrokerConfig& config,
   }
   const Feature replication = DefaultReplicationFeature(config);
   request.features.push_back({std::string(replication.name), replication.min, replication.max});
+  for (std::string& name : RetentionFeatures(config))
+    request.features.push_back({std::move(name), 0, 1});
   if (HasTieredStorage(config))
     request.features.push_back({std::string(kTieredStorageFeature), 0, kTieredStorageLevel});
   return request;

@@ -16,6 +16,7 @@
 #include "server/cluster/controller/replication/controller_plans.h"
 #include "server/cluster/controller/replication/partition_planner.h"
 #include "server/cluster/controller/replication/replica_growth.h"
+#include "server/cluster/controller/retention_plan.h"
 #include "server/metadata/recovery_plan.h"
 
 namespace gneiss::server {
@@ -162,7 +163,8 @@ void ControllerTerm::ApplyReplicationDefaults(TickTime now) {
   constexpr std::chrono::milliseconds kGrowthInterval{500};  // a check visits every partition
   if (image().offset() == replication_checked_at_) return;
   const PlanContext context = ContextOf();
-  if (!Append(PlanClusterMinIsr(image(), context), Batching::kAtomic) ||
+  if (!Append(PlanKeptRetention(image()), Batching::kAtomic) ||
+      !Append(PlanClusterMinIsr(image(), context), Batching::kAtomic) ||
       now - growth_at_ < kGrowthInterval)
     return;
   growth_at_ = now;
