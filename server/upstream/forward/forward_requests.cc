@@ -8,6 +8,8 @@
 
 #include "protocol/messages/describe_producers.h"
 #include "server/base/text.h"
+#include "server/config/config_schema.h"
+#include "server/config/protective_settings.h"
 #include "server/net/client/calls/create_topics.h"
 #include "server/net/client/calls/fetch.h"
 #include "server/net/client/calls/list_offsets.h"
@@ -206,13 +208,25 @@ void ForwardRequests::Pipeline(std::span<const ProduceCall> calls,
   }
 }
 
-std::map<std::string, ForwardStop> CreateForwardTopics(
-    UpstreamClient& client, const std::map<std::string, std::int32_t>& topics) {
+std::map<std::string, ForwardStop> CreateForwardTopics(UpstreamClient& client,
+                                                       const MetadataImage& image,
+                                                       const std::vector<std::string>& topics) {
   const auto replicas =
       static_cast<std::int16_t>(std::clamp<std::size_t>(client.brokers().size(), 1, 3));
   client::CreateTopics call{.timeout_ms = kForwardTimeoutMs,
                             .fallback_replication_factor = replicas};
-  for (const auto& [name, count] : topics) call.topics.push_back({name, count});
+  for (const std::string& name : topics) {
+    call.topics.push_back(
+        {name, static_cast<std::int32_t>(image.FindTopic(name)->partitions.size())});
+    for (const auto& [config, value] : image.Configs(ConfigResourceType::kTopic, name)) {
+      const ConfigKey* const key = FindTopicKey(config);
+      ConfigMap protective;
+      if (key != nullptr && std::ranges::count(kRetentionSettings, key->broker_name) > 0)
+        KeepMostProtective({{std::string(key->broker_name), value}}, protective);
+      if (!protective.empty() || config == "max.message.bytes")
+        call.topics.back().configs.push_back({config, value});
+    }
+  }
   std::map<std::string, ForwardStop> refused;
   for (const auto& topic : ReplyTo(call, *client.Borrow(client.controller()))) {
     const ErrorCode error = ErrorCodeFromWire(topic.error_code);

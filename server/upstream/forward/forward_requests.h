@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "server/metadata/metadata_image.h"
 #include "server/net/client/calls/produce.h"
 #include "server/upstream/client/upstream_client.h"
 #include "server/upstream/forward/forward_round.h"
@@ -45,8 +46,10 @@ class ForwardRequests final : public ForwardTransport {
   UpstreamConnection& connection_;
 };
 
-// Creates topics upstream with these partition counts. Returns those that upstream refuses. Blocks.
-std::map<std::string, ForwardStop> CreateForwardTopics(
-    UpstreamClient& client, const std::map<std::string, std::int32_t>& topics);
+// Creates local topics upstream, with those of their configs that keep more than the defaults.
+// Returns those that upstream refuses. Blocks.
+std::map<std::string, ForwardStop> CreateForwardTopics(UpstreamClient& client,
+                                                       const MetadataImage& image,
+                                                       const std::vector<std::string>& topics);
 
 }  // namespace gneiss::server

@@ -253,15 +253,13 @@ void ForwardScheduler::Send(const ForwardedPartitions& partitions,
 
 void ForwardScheduler::CreateTopics(const ForwardedPartitions& partitions) const {
   const MetadataImagePtr image = metadata_.image();
-  std::map<std::string, std::int32_t> counts;
   std::vector<std::string> names;
+  std::set<std::string> seen;
   for (const ForwardedPartition* partition : partitions) {
     const auto topic = image->FindTopic(partition->local->topic_id);
-    if (topic != nullptr &&
-        counts.emplace(topic->name, static_cast<std::int32_t>(topic->partitions.size())).second)
-      names.push_back(topic->name);
+    if (topic != nullptr && seen.insert(topic->name).second) names.push_back(topic->name);
   }
-  std::map<std::string, ForwardStop> refused = CreateForwardTopics(client_, counts);
+  std::map<std::string, ForwardStop> refused = CreateForwardTopics(client_, *image, names);
   for (const client::TopicPtr& topic :
        client_.DescribeTopics(names).value_or(std::vector<client::TopicPtr>())) {
     if (!topic->leaders.empty()) refused.erase(topic->name);  // somebody else has created it
