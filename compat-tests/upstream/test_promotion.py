@@ -198,10 +198,24 @@ class PromotionTest(SecuredCase):
         self.promote(local)
         self.assertEqual(self.share_start(local.call, group), 10)
 
-    def test_it_warns_if_upstream_may_hide_groups(self) -> None:
+    def test_it_waits_while_upstream_may_hide_groups(self) -> None:
         self.create_upstream()
+        self.upstream.write(self.topic, [b"value"] * 3)
+        group = self.unique("group")
+        self.upstream.commit(group, self.topic, 2)
         self.grant(self.upstream, *TO_COPY)
         local = self.start("mirror", self.link())
+        self.await_mode(local, "mirror")
+        local.alter(self.topic, MODE, "promote")
+        self.await_advice(local, "upstream may hide groups")
+        self.grant(self.upstream, "DESCRIBE", kind="GROUP", name="*")
+        self.await_mode(local, "none")
+        self.assertEqual(local.committed(group, self.topic), 2)
+
+    def test_it_only_warns_if_the_groups_are_named(self) -> None:
+        self.create_upstream()
+        self.grant(self.upstream, *TO_COPY)
+        local = self.start("mirror", {**self.link(), "upstream.groups": "billing"})
         self.promote(local)
         self.await_advice(local, f"groups of topic {self.topic} may be missing")
 

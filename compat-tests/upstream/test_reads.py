@@ -340,7 +340,7 @@ class UnknownStateTest(ReadCase):
         self.grant(self.upstream, "READ", "DESCRIBE")
         local = self.cache(self.link())
         self.assertEqual(len(local.read(self.topic)), 3)
-        self.await_equal(lambda: self.positions(local), [-1, -1])
+        self.await_equal(lambda: self.positions(local), KafkaError.GROUP_AUTHORIZATION_FAILED)
         local.commit(self.group, self.topic, 2)
         self.assertEqual([self.positions(local), self.positions(local, False)], [[2, -1], [2]])
         self.assertEqual(len(local.log_lines("cannot read the offsets of group")), 1)

@@ -131,7 +131,10 @@ const UpstreamPositions* UpstreamOverlay::Find(const std::string& group, bool is
     if (is_stored) return nullptr;
     wait_ = kUpstreamLookupWaitMax;
   } else if (upstream->second.is_denied) {
-    return nullptr;  // the group is local; the lookup has logged a warning
+    // "No offset" would make a group that has some upstream skip its backlog.
+    if (ctx_.broker().groups().FetchAllOffsets(group, {}).offsets.empty())
+      fetched = {ErrorCode::kGroupAuthorizationFailed, {}};
+    return nullptr;
   } else if (!upstream->second.positions.must_retry) {
     return &upstream->second.positions;
   }

@@ -11,6 +11,8 @@
 #include "protocol/messages/list_groups.h"
 #include "server/base/error_mapping.h"
 #include "server/base/internal_topic_names.h"
+#include "server/base/text.h"
+#include "server/net/client/calls/find_coordinator.h"
 #include "server/upstream/offsets/offsets_client.h"
 #include "server/upstream/proxy/source_leader.h"
 
@@ -36,6 +38,19 @@ bool ListsAllGroups(UpstreamClient& client) {
   const auto response =
       client.To(kAnyUpstreamBroker).Call<protocol::DescribeClusterResponse>(request);
   return response && (response->cluster_authorized_operations & kDescribeBit) != 0;
+}
+
+// A user that may describe a group of any name may describe all. An operator who has narrowed
+// upstream.groups has said which groups count, and is only warned.
+Status CheckNoGroupIsHidden(UpstreamClient& client) {
+  const std::string any = Uuid::Random().ToString();
+  if (!client.config().groups.Matches(any) || ListsAllGroups(client)) return {};
+  GNEISS_ASSIGN_OR_RETURN(const auto found,
+                          client.To(kAnyUpstreamBroker).Call(client::FindCoordinator{any}));
+  if (found.error_code == 0) return {};
+  return Fail(Errc::kWouldBlock,
+              "upstream may hide groups: grant Describe on the cluster upstream, or name the "
+              "groups in upstream.groups");
 }
 
 }  // namespace
@@ -75,6 +90,7 @@ Status PositionCopier::CopyTopic(const TopicImage& topic, const std::vector<Offs
   }
   const MutexLock round(round_mutex_);
   GNEISS_RETURN_IF_ERROR(CheckCoordinators(parts_.client));
+  GNEISS_RETURN_IF_ERROR(CheckNoGroupIsHidden(parts_.client));
   GNEISS_ASSIGN_OR_RETURN(const Counts counts, Copy(targets));
   LOG(INFO) << "upstream: group offsets copied for a promotion topic=" << topic.name
             << " groups=" << counts.consumer << " share_groups=" << counts.share;
@@ -193,6 +209,9 @@ Result<PositionCopier::Groups> PositionCopier::ListGroups(UpstreamConnection& co
 Result<bool> PositionCopier::Store(const std::string& group, UpstreamPositions positions,
                                    const Targets& targets) const {
   if (positions.must_retry) return Fail(Errc::kWouldBlock, "a group's coordinator is changing");
+  if (positions.is_denied)
+    return Fail(Errc::kWouldBlock, "grant Describe on group " + Quotable(group) +
+                                       " upstream, or exclude it from upstream.groups");
   std::vector<CopiedPosition> copies;
   for (auto& [tp, position] : positions.partitions) {
     const auto target = targets.find(tp);

@@ -28,6 +28,7 @@ UpstreamPositions ReadUpstreamPositions(const std::string& group,
   }
   UpstreamPositions positions;
   positions.must_retry = IsFailingOver(error);
+  positions.is_denied = error == ErrorCode::kGroupAuthorizationFailed;
   if (error != ErrorCode::kNone) return positions;
   for (auto& one : response.partitions) {
     const bool is_unstable = one.error_code == ToWire(ErrorCode::kUnstableOffsetCommit);

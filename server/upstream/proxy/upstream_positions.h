@@ -26,6 +26,7 @@ struct UpstreamPosition {
 struct UpstreamPositions {
   bool must_retry = false;  // its coordinator is moving or loading
   std::map<TopicPartition, UpstreamPosition> partitions{};
+  bool is_denied = false;
 };
 
 // A group that does not exist or may not be described has none; the latter is logged.
