@@ -63,7 +63,7 @@ client::OffsetCommit RequestFor(
   return request;
 }
 
-// Nothing: it has worked, or there is nothing more to be done. Else why it has to be tried again.
+// Nothing: it has worked. Else why it has to be tried again.
 std::optional<std::string> TryToCommit(const GroupMove::Cluster& cluster,
                                        const client::OffsetCommit& request) {
   const Result<BrokerId> coordinator = FindCoordinator(cluster, request.group);
@@ -77,10 +77,7 @@ std::optional<std::string> TryToCommit(const GroupMove::Cluster& cluster,
     case ErrorCode::kUnknownMemberId:
     case ErrorCode::kIllegalGeneration:
     case ErrorCode::kRebalanceInProgress:
-      LOG(WARNING) << "joining: a group has members in the cluster and keeps the offsets that it "
-                      "has there group="
-                   << request.group;
-      return std::nullopt;
+      return "it has members there: stop them until this broker has joined";
     default:
       return std::string(ToString(error));
   }
@@ -141,11 +138,10 @@ std::optional<std::string> TryToMoveShareGroup(const GroupMove::Cluster& cluster
       cluster.brokers.To(*coordinator).Call<protocol::AlterShareGroupOffsetsResponse>(request);
   if (!response) return response.error().detail;
   ErrorCode error = protocol::ErrorCodeFromWire(response->error_code);
-  if (error == ErrorCode::kNonEmptyGroup || error == ErrorCode::kGroupIdNotFound) {
-    LOG(WARNING) << "joining: dropping the state of a share group whose id is in use group="
-                 << group;
-    return std::nullopt;
-  }
+  if (error == ErrorCode::kNonEmptyGroup)
+    return "it has members there: stop them until this broker has joined";
+  if (error == ErrorCode::kGroupIdNotFound)
+    return "a group of another type has its id there: delete that";
   if (error == ErrorCode::kNone) error = client::FirstError(response->responses);
   if (error == ErrorCode::kNone)
     error = CopyShareStates(*cluster.share_persister, std::move(writes));
@@ -155,14 +151,14 @@ std::optional<std::string> TryToMoveShareGroup(const GroupMove::Cluster& cluster
 
 Status RetryMove(const std::string& group,
                  const std::function<std::optional<std::string>()>& attempt) {
-  return client::Retry(
-      {kCoordinatorMax, {kNoCoordinatorPause, kNoCoordinatorPause}}, [&]() -> Status {
-        const auto why = attempt();
-        if (!why) return {};
-        return Fail(Errc::kTimedOut,
-                    "the offsets of group " + group + " cannot be committed in the cluster (" +
-                        *why + "): start the broker again when its coordinator is available");
-      });
+  return client::Retry({kCoordinatorMax, {kNoCoordinatorPause, kNoCoordinatorPause}},
+                       [&]() -> Status {
+                         const auto why = attempt();
+                         if (!why) return {};
+                         return Fail(Errc::kTimedOut, "the offsets of group " + group +
+                                                          " cannot be committed in the cluster (" +
+                                                          *why + "). Then start the broker again");
+                       });
 }
 
 }  // namespace

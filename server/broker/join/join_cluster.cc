@@ -104,7 +104,7 @@ class Joining {
   Status ValidateTopics(const client::CreateTopics& request);
   Status MapTopics(const MetadataImage& cluster);
   Status CopyLink(const std::string& topic, const MetadataImage& cluster);
-  Status CopyGroupConfigs(const MetadataImage& cluster);
+  Status CopyGroupConfigs(const MetadataImage& cluster, bool validate_only = false);
   Status CopySchemaIds();
   Status Create(const client::CreateTopics& request);
   client::CreateTopics::Topic RequestFor(const TopicImage& topic, const ConfigMap& retention,
@@ -221,6 +221,7 @@ Status Joining::CheckCluster(const std::string& cluster_id, const MetadataImage&
   }
   GNEISS_RETURN_IF_ERROR(CheckGroupTopics(cluster));
   GNEISS_RETURN_IF_ERROR(CheckSettings(cluster));
+  GNEISS_RETURN_IF_ERROR(CopyGroupConfigs(cluster, /*validate_only=*/true));
   state_ = {.step = Step::kMakeTopics, .cluster_id = cluster_id, .node = self_};
   return WriteJoinState(engine_->metadata_log(), state_);
 }
@@ -386,15 +387,14 @@ Status Joining::CopyLink(const std::string& topic, const MetadataImage& cluster)
   return {};
 }
 
-// One by one, so that a value outside the cluster's bounds does not cost a share group its
-// isolation level or its dead-letter topic.
-Status Joining::CopyGroupConfigs(const MetadataImage& cluster) {
+Status Joining::CopyGroupConfigs(const MetadataImage& cluster, bool validate_only) {
   for (const auto& [resource, configs] : local_->all_configs()) {
     const auto& [type, group] = resource;
     if (type != ConfigResourceType::kGroup) continue;
     for (const auto& [name, value] : configs) {
       if (cluster.Configs(type, group).contains(name)) continue;
       protocol::IncrementalAlterConfigsRequest request;
+      request.validate_only = validate_only;
       request.resources.push_back({std::to_underlying(type), group, {}});
       request.resources.back().configs.push_back(
           {name, static_cast<std::int8_t>(ConfigOp::kSet), value});
@@ -402,9 +402,9 @@ Status Joining::CopyGroupConfigs(const MetadataImage& cluster) {
           const auto response,
           channel_.Call<protocol::IncrementalAlterConfigsResponse>(request, kJoinCallMax));
       if (response.responses.empty() || response.responses.front().error_code == 0) continue;
-      LOG(WARNING) << "joining: the cluster rejects a group config group=" << Quotable(group)
-                   << " config=" << name
-                   << " error=" << response.responses.front().error_message.value_or("");
+      return CannotJoin("the cluster rejects " + name + " of group " + Quotable(group) + " (" +
+                        response.responses.front().error_message.value_or("") +
+                        "): change or delete it on this broker first");
     }
   }
   return {};
