@@ -59,6 +59,13 @@ ConfigResult<void> CheckTopicConfigs(const ConfigMap& before, const ConfigMap& c
     if (const Status valid = CheckConfigValue(*key, value); !valid.has_value()) {
       return RefuseConfig(ErrorCode::kInvalidConfig, valid.error().detail);
     }
+    if (name.ends_with(".schema.validation") && ConfigBoolean(value) &&
+        ReadTopicLink(configs).IsCopy()) {
+      return RefuseConfig(ErrorCode::kInvalidConfig,
+                          name +
+                              " would have no effect on writes that are passed to upstream: set it "
+                              "there, or after the promotion");
+    }
   }
   if (TopicInteger(configs, "min.compaction.lag.ms", broker) >
       TopicInteger(configs, "max.compaction.lag.ms", broker)) {
