@@ -18,6 +18,7 @@
 #include "server/base/loops/bulk_queue.h"
 #include "server/config/config_schema.h"
 #include "server/config/effective_config.h"
+#include "server/handlers/common/confirm_metadata.h"
 #include "server/handlers/fetch_upstream.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
@@ -247,6 +248,17 @@ TimePoint DiskDeadline(const RequestContext& ctx, const FetchScope& scope) {
   return ctx.received_at() + (scope.session_id == kNoFetchSession ? kWithoutSession : kNoRoomWait);
 }
 
+bool ResetsConsumerAhead(const Look& look) {
+  for (std::size_t i = 0; i < look.items.size(); ++i) {
+    const FetchItem& item = look.items[i];
+    if (look.answers[i].error == ErrorCode::kOffsetOutOfRange && item.partition != nullptr &&
+        item.partition->is_replicated() &&
+        item.target->fetch_offset >= item.partition->log->offsets().log_start)
+      return true;
+  }
+  return false;
+}
+
 bool HasRecords(const Look& look) {
   return std::ranges::any_of(look.answers,
                              [](const auto& answer) { return answer.view.bytes > 0; });
@@ -336,7 +348,7 @@ class IdleTargets {
 // `access` is renewed after a wait, whose length the client chooses: READ may have been revoked.
 asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access, Terms terms,
                              FetchScope& scope) {
-  bool last = false;
+  bool last = false, is_confirmed = false;
   std::optional<CopyFetch> copies;
   std::optional<TimePoint> remote_deadline;
   MemoryTurn memory(ctx);
@@ -359,6 +371,13 @@ asio::awaitable<Look> Gather(RequestContext& ctx, std::optional<Access>& access,
       co_await FinishFromDisks(ctx, pass);
     look.answers = pass.TakeAnswers();
     look.leaves_out_records = pass.leaves_out_records();
+    if (!is_confirmed && terms.limits.follower < BrokerId(0) && ResetsConsumerAhead(look)) {
+      is_confirmed = true;
+      look.answers.clear();
+      co_await ConfirmMetadata(ctx);
+      if (!access->has_all()) access.emplace(AccessOf(ctx));
+      continue;
+    }
     if (copies) last |= co_await copies->ReadMisses(look.items, look.answers);
     // Whatever the client's limits are, an empty response waits for a download.
     const bool awaits_download =

@@ -12,6 +12,7 @@
 #include "engine/api/log_gaps.h"
 #include "server/base/error_mapping.h"
 #include "server/base/isolation_level.h"
+#include "server/handlers/common/confirm_metadata.h"
 #include "server/handlers/common/upstream_lookup.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
@@ -44,19 +45,23 @@ boost::asio::awaitable<engine::EpochEnd> EndForConsumer(const RequestContext& ct
 
 boost::asio::awaitable<OffsetForLeaderEpochResponse::EpochEndOffset> EndOf(
     const RequestContext& ctx, const PartitionFinder& finder, BrokerId replica,
-    const std::string& topic, const OffsetForLeaderEpochRequest::OffsetForLeaderPartition& asked) {
+    const std::string& topic, const OffsetForLeaderEpochRequest::OffsetForLeaderPartition& asked,
+    bool& is_confirmed) {
   OffsetForLeaderEpochResponse::EpochEndOffset answer;
   answer.partition = asked.partition;
-  const bool may_be_stale = ctx.broker().metadata().MayBeStale();
   const PartitionLookup found = finder.FindInEpoch(topic, PartitionId(asked.partition),
                                                    LeaderEpoch(asked.current_leader_epoch));
   answer.error_code = ToWire(found.error);
   if (found.error != ErrorCode::kNone) co_return answer;
   const LeaderEpoch epoch(asked.leader_epoch);
-  if (may_be_stale && found.partition->is_replicated() && epoch > found.partition->leader_epoch) {
+  if (found.partition->is_replicated() && epoch > found.partition->leader_epoch) {
     // The epoch may be that of a newer leader. "No such epoch" would reset the consumer.
-    answer.error_code = ToWire(ErrorCode::kNotLeaderOrFollower);
-    co_return answer;
+    if (!std::exchange(is_confirmed, true)) co_await ConfirmMetadata(ctx);
+    if (ctx.broker().metadata().MayBeStale() ||
+        finder.Led(topic, found.partition->tp.partition) != found.partition) {
+      answer.error_code = ToWire(ErrorCode::kNotLeaderOrFollower);
+      co_return answer;
+    }
   }
   const engine::EpochEnd end = replica >= BrokerId(0)
                                    ? found.partition->log->EndOffsetForEpoch(epoch)
@@ -119,11 +124,12 @@ boost::asio::awaitable<OffsetForLeaderEpochHandler::Response> OffsetForLeaderEpo
           ? PartitionFinder(broker.partitions(), image, self)
           : PartitionFinder(broker.partitions(), image, self, access, AclOperation::kDescribe);
   Response response;
+  bool is_confirmed = request.replica_id >= 0;  // a follower is not reset
   for (Request::OffsetForLeaderTopic& topic : request.topics) {
     auto& topic_answer = response.topics.emplace_back();
     for (const Request::OffsetForLeaderPartition& partition : topic.partitions) {
-      topic_answer.partitions.push_back(
-          co_await EndOf(ctx, finder, BrokerId(request.replica_id), topic.topic, partition));
+      topic_answer.partitions.push_back(co_await EndOf(ctx, finder, BrokerId(request.replica_id),
+                                                       topic.topic, partition, is_confirmed));
     }
     topic_answer.topic = std::move(topic.topic);
   }

@@ -20,6 +20,11 @@ class MetadataSource {
   // Whether the controllers have not confirmed the image lately, so that other leaders may have
   // been elected. Ask before reading the state that the answer is to be about.
   virtual bool MayBeStale() const { return false; }
+  // Returns a test of whether the image has all that the controllers had decided at this call, or
+  // else MayBeStale. It is true after two seconds at most.
+  virtual std::function<bool()> AwaitConfirmation() const {
+    return [] { return true; };
+  }
 
   using Subscriber = std::function<void(const MetadataImage& before, const MetadataImage& after)>;
   // Before the first change only (at start-up).

@@ -284,6 +284,12 @@ MetadataImagePtr ClusterMember::image() const {
 
 bool ClusterMember::MayBeStale() const { return PauseDetector::Now() >= fresh_until_.load(); }
 
+std::function<bool()> ClusterMember::AwaitConfirmation() const {
+  return [this, due = PauseDetector::Now() + kMetadataAgeMax] {
+    return fresh_until_.load() >= due || MayBeStale();
+  };
+}
+
 void ClusterMember::Start() {
   directory_reports_ =
       std::make_unique<DirectoryReports>(quorum_, parts_.peers, parts_.config.node_id,

@@ -77,6 +77,7 @@ class ClusterMember final : public MetadataSource {
 
   MetadataImagePtr image() const override EXCLUDES(image_mutex_);
   bool MayBeStale() const override;
+  std::function<bool()> AwaitConfirmation() const override;
   void Subscribe(Subscriber subscriber) override { subscribers_.push_back(std::move(subscriber)); }
   // What is known of the log directories. Threads: any, until Stop has returned.
   struct Directories {
