@@ -27,7 +27,8 @@ ReplicaPlan PlanForReplica(const engine::ReplicaHealth& health, const PartitionI
   using enum engine::ReplicaMark;
   ReplicaPlan plan;
   const bool may_differ = health.was_outdated || health.has_unconfirmed_tail;
-  plan.serves_as_follower = !health.has_hole && (!may_differ || partition.IsInSync(self));
+  plan.serves_as_follower =
+      !health.has_hole && !health.Has(kProvenWrong) && (!may_differ || partition.IsInSync(self));
   plan.is_listed_as_damaged = health.is_unreadable || health.Has(kFoundWrong);
   plan.is_last_resort = health.has_hole;
   plan.hands_over = partition.leader == self && (health.is_unreadable || health.Has(kProvenWrong));

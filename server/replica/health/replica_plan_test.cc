@@ -112,8 +112,9 @@ TEST(ReplicaPlanTest, LostRecordsHideAFollowerFromConsumers) {
 
 TEST(ReplicaPlanTest, AWrongLeaderHandsOverAndNothingIsDeleted) {
   EXPECT_EQ(Plan(Marked(kFoundWrong), kLeader), "listed");
-  EXPECT_EQ(Plan(Marked(kFoundWrong, kProvenWrong), kLeader, kCompact, 3), "listed hand-over");
-  EXPECT_EQ(Plan(Marked(kFoundWrong, kProvenWrong), kLost, kCompact, 3), "listed");
+  EXPECT_EQ(Plan(Marked(kFoundWrong, kProvenWrong), kLeader, kCompact, 3),
+            "hidden listed hand-over");
+  EXPECT_EQ(Plan(Marked(kFoundWrong, kProvenWrong), kLost, kCompact, 3), "hidden listed");
 }
 
 TEST(ReplicaPlanTest, ATailThatMayHaveDivergedHidesAFollowerFromConsumers) {
