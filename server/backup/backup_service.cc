@@ -20,8 +20,12 @@ namespace {
 void NoteUnfinishedUndos(const MetadataImage& image,
                          std::vector<engine::PartitionBackup>& backups) {
   for (engine::PartitionBackup& one : backups) {
-    if (one.problem.empty() &&
-        image.Configs(ConfigResourceType::kTopic, one.tp.topic).contains(kRemoteSourceConfig))
+    const ConfigMap& configs = image.Configs(ConfigResourceType::kTopic, one.tp.topic);
+    if (one.problem.empty() && configs.contains(kRemoteReplacingConfig))
+      one.problem =
+          "producers wait for an undo: run it again with --replace, or remove the topic's "
+          "gneiss.remote.replacing";
+    if (one.problem.empty() && configs.contains(kRemoteSourceConfig))
       one.problem =
           "its undo is not finished: run it again, or remove the topic's gneiss.remote.source";
   }

@@ -10,6 +10,7 @@
 #include "server/config/copied_configs.h"
 #include "server/config/event_topics.h"
 #include "server/config/tiering_rules.h"
+#include "server/metadata/default_replication.h"
 #include "server/metadata/remote_configs.h"
 #include "server/remote/catalog_metadata.h"
 
@@ -113,8 +114,11 @@ Result<protocol::BackupResponse> PlanUndo(const MetadataImage& image,
   }
   AddPartitions(partitions, plan);
   GNEISS_ASSIGN_OR_RETURN(const auto listed, remote::ReadListedTopic(topic));
-  for (const auto& [name, value] : ConfigsOfUndo(listed.configs, source, !is_deleted_topic))
-    plan.configs.push_back({name, value});
+  ConfigMap configs = ConfigsOfUndo(listed.configs, source, !is_deleted_topic);
+  // Its factor is repeated here, not chosen.
+  if (HasDefaultReplication(image) && plan.replication_factor > 0)
+    configs.try_emplace(kReplicationConfig, kUnconfirmedReplication);
+  for (const auto& [name, value] : configs) plan.configs.push_back({name, value});
   return plan;
 }
 

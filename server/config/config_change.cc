@@ -258,7 +258,8 @@ ConfigResult<ConfigMap> ReplaceConfigs(const ChangedResource& resource,
   for (const auto& config : resource.current) {
     const bool is_topic = resource.type == ConfigResourceType::kTopic;
     if (is_topic ? IsTopicLinkConfig(config.first) || IsEventConfig(config.first) ||
-                       config.first == kRemoteSourceConfig || config.first == kReplicationConfig
+                       config.first == kRemoteSourceConfig ||
+                       config.first == kRemoteReplacingConfig || config.first == kReplicationConfig
                  : IsRemoteStateConfig(config.first))
       after.insert(config);
   }

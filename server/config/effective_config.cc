@@ -399,6 +399,7 @@ TopicConfig ResolveTopicConfig(const BrokerConfig& broker, const MetadataImage& 
   config.remote_backup = has_bucket && ConfigBoolean(values.Text(kRemoteBackupConfig));
   config.remote_detached = has_bucket && IsDetachedFromBucket(image);
   config.has_remote_source = has_bucket && overrides.contains(kRemoteSourceConfig);
+  config.is_being_replaced = has_bucket && overrides.contains(kRemoteReplacingConfig);
   if (has_bucket) config.remote_delete_delay_ms = values.Long("gneiss.remote.delete.delay.ms");
   if (values.Text("gneiss.storage.compression") == "zstd")
     config.storage_compression_lag_ms = values.Long("gneiss.storage.compression.lag.ms");

@@ -127,6 +127,8 @@ constexpr ConfigKey kGneissTopicKeys[] = {
      "How long expired and deleted records stay in the bucket, for an undo"},
     {"gneiss.remote.epoch", kInt, "0", "0..", kDynamic, "",
      "How often the topic has given up its objects, written by the controller"},
+    {"gneiss.remote.replacing", kString, std::nullopt, "", kDynamic, "",
+     "Makes producers wait, written and removed by gneiss backup undo --replace"},
     {"gneiss.remote.source", kString, std::nullopt, "", kDynamic, "",
      "The objects that fill the topic, written and removed by gneiss backup undo"},
     {"gneiss.replication", kString, std::nullopt, "auto|fixed|unconfirmed", kDynamic, "",

@@ -428,6 +428,7 @@ boost::asio::awaitable<MetadataHandler::Response> MetadataHandler::Handle(Reques
   const bool may_create = !unknown.empty() && unknown.size() <= kRecordsPerRequestMax;
   if (may_create && request.allow_auto_topic_creation && ctx.broker().config().auto_create_topics) {
     answer.KeepCreatable(unknown);
+    ctx.broker().deleted_names().RemoveReserved(unknown);
     // Some clients look in this way whether a topic is gone, and Kafka still tells them so.
     const std::unordered_set<std::string> deleted = ctx.broker().deleted_names().Take(unknown);
     co_await CreateUnknown(ctx, std::move(unknown));

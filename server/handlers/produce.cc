@@ -37,6 +37,7 @@
 #include "server/handlers/produce_transaction.h"
 #include "server/handlers/produce_upstream.h"
 #include "server/metadata/metadata_source.h"
+#include "server/metadata/remote_configs.h"
 #include "server/metadata/validation_rules.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
@@ -189,8 +190,20 @@ class ProducePlan {
     } else if (ctx_.client_id() != kAdminClientId && IsInternalTopic(partition.tp.topic)) {
       error = ErrorCode::kInvalidTopicException;
     }
+    if (error == ErrorCode::kNone && partition.config->is_being_replaced &&
+        MustAwaitUndo(partition, records))
+      return ErrorCode::kNotEnoughReplicas;  // which all clients retry
     if (error != ErrorCode::kNone && !HasShapeOfABatch(records)) error = ErrorCode::kInvalidRecord;
     return error;
+  }
+
+  // The undo in turn waits for open transactions.
+  bool MustAwaitUndo(const Partition& partition, const SharedBytes& batch) const {
+    if (ctx_.client_id() == kUndoClientId) return false;
+    const auto header = records::BatchHeader::Parse(batch.view());
+    return !header || std::ranges::none_of(partition.log->ActiveProducers(), [&](const auto& one) {
+      return one.producer_id == header->producer_id && one.current_txn_start_offset != kNoOffset;
+    });
   }
 
   const RequestContext& ctx_;

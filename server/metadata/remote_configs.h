@@ -25,5 +25,9 @@ constexpr bool IsRemoteStateConfig(std::string_view name) {
 inline constexpr char kRemoteEpochConfig[] = "gneiss.remote.epoch";
 // A topic config while an undo fills the topic. DescribeConfigs shows this one.
 inline constexpr char kRemoteSourceConfig[] = "gneiss.remote.source";
+// A topic config of both topics while an undo replaces a newer one, whose id it has. Only the undo,
+// known by its client id, can write then. That orders the records; Write is needed as always.
+inline constexpr char kRemoteReplacingConfig[] = "gneiss.remote.replacing";
+inline constexpr char kUndoClientId[] = "gneiss-undo";
 
 }  // namespace gneiss::server

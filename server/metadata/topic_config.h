@@ -83,6 +83,7 @@ struct TopicConfig {
   bool remote_backup = false;
   bool remote_detached = false;    // the bucket goes on with its owner's records, not with these
   bool has_remote_source = false;  // an undo fills it
+  bool is_being_replaced = false;  // see kRemoteReplacingConfig
   std::int64_t remote_delete_delay_ms = 86'400'000;
   std::int32_t tier_epoch = 0;
   std::int64_t copy_lag_ms = 0;

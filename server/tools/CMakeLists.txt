@@ -30,7 +30,8 @@ gneiss_library(gneiss_cluster_tool COLD
     cluster_health.cc cluster_moves.cc cluster_state.cc cluster_status.cc cluster_tool.cc cordon.cc
     move_throttle.cc replica_balancer.cc replica_layout.cc replica_mover.cc replica_plans.cc
     controller_log.cc cluster_refetch.cc cluster_verify.cc move_guard.cc replica_comparison.cc
-    replica_verifier.cc backup_calls.cc backup_tool.cc backup_undo.cc cluster_migration.cc
+    replica_verifier.cc backup_calls.cc backup_tool.cc backup_undo.cc backup_replace.cc
+    cluster_migration.cc
     migration_plan.cc
   DEPS gneiss_kafka_tools gneiss_backup_report)
 gneiss_test(cluster_tool_test SOURCES cluster_health_test.cc migration_plan_test.cc

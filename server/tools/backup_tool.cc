@@ -5,7 +5,9 @@
 
 #include "protocol/base/backoff.h"
 #include "server/backup/backup_report.h"
+#include "server/metadata/remote_configs.h"
 #include "server/tools/backup_undo.h"
+#include "server/tools/client_settings.h"
 #include "server/tools/cluster_calls.h"
 #include "server/tools/cluster_commands.h"
 #include "server/tools/interruption.h"
@@ -40,6 +42,8 @@ constexpr OptionSpec kUndoOptions[] = {
     {"topic", Takes::kValue, "name|id", "The topic. --topic may be left out."},
     {"as", Takes::kValue, "name", "The topic to create. Default: the same name."},
     {"expired", Takes::kNothing, "", "The records that retention or DeleteRecords has removed."},
+    {"replace", Takes::kNothing, "",
+     "In place of a newer topic of that name, whose records it appends."},
     {"replaced", Takes::kNothing, "", "The records that take-back or a repair has replaced."},
     {"replication-factor", Takes::kValue, "number", "Default: the one that the topic had."}};
 constexpr OptionSpec kTakeBackOptions[] = {
@@ -103,9 +107,12 @@ int RunBackup(const Arguments& arguments) {
                             "--bootstrap-server, status and verify read the bucket themselves.",
                             kBackupSubcommands, WithCommandFirst(arguments));
   try {
-    Cluster cluster = ClusterOf(line.options(), line.options().Get("command-config"));
+    const Options& options = line.options();
+    Settings settings = ReadSettings(options.Find("command-config"));
+    if (options.Has("replace")) settings["client.id"] = server::kUndoClientId;
+    Cluster cluster(options.Get("bootstrap-server"), settings);
     cluster.UseGneissApis();
-    return RunBackupCommand(cluster, line.command(), line.options());
+    return RunBackupCommand(cluster, line.command(), options);
   } catch (const Failure& failure) {
     GiveUp("Error: " + PlainText(failure));
   } catch (const Interrupted&) {

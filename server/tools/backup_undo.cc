@@ -8,8 +8,13 @@
 #include "protocol/base/utf8.h"
 #include "protocol/messages/describe_log_dirs.h"
 #include "server/backup/backup_report.h"
+#include "server/config/event_topics.h"
+#include "server/config/tiering_rules.h"
+#include "server/metadata/default_replication.h"
 #include "server/metadata/remote_configs.h"
 #include "server/net/client/calls/create_topics.h"
+#include "server/tools/backup_replace.h"
+#include "server/tools/cluster_calls.h"
 #include "server/tools/cluster_commands.h"
 #include "server/tools/config_calls.h"
 #include "server/tools/text.h"
@@ -18,6 +23,7 @@ namespace gneiss::tools {
 namespace {
 
 using protocol::BackupAction;
+using server::kRemoteReplacingConfig;
 using server::kRemoteSourceConfig;
 using UndoPlan = protocol::BackupResponse;
 
@@ -44,16 +50,28 @@ UndoPlan FetchUndoPlan(BackupCalls& calls, const std::string& source, BackupActi
   return plan;
 }
 
+// The configs that an undo sets. Nothing: there is no such topic.
+std::optional<Settings> UndoStateOf(Cluster& cluster, const std::string& topic) {
+  if (std::ranges::count(ListTopics(cluster), topic, &Topic::name) == 0) return std::nullopt;
+  return DescribeTopicConfigs(cluster, {topic},
+                              {kRemoteSourceConfig, kRemoteReplacingConfig})[topic];
+}
+
 // Whether an earlier run has created the topic. Its end offsets may differ.
-bool ResumesUndo(Cluster& cluster, const UndoPlan& plan, const std::string& target) {
-  if (std::ranges::count(ListTopics(cluster), target, &Topic::name) == 0) return false;
-  auto found = DescribeTopicConfigs(cluster, {target}, {kRemoteSourceConfig});
-  for (const auto& [name, value] : plan.configs) {
-    if (name == kRemoteSourceConfig &&
-        found[target][name].starts_with(value.substr(0, value.rfind(':'))))
-      return true;
-  }
-  throw CommandFailed("Topic " + target + " exists. Choose another name with --as.");
+bool ResumesUndo(std::optional<Settings>& state, const UndoPlan& plan) {
+  return state && std::ranges::any_of(plan.configs, [&](const auto& config) {
+           return config.name == kRemoteSourceConfig &&
+                  (*state)[config.name].starts_with(
+                      config.value.substr(0, config.value.rfind(':')));
+         });
+}
+
+// An interrupted run with --replace has left a second deleted topic of that name.
+std::string SourceOfUndo(Cluster& cluster, const Options& options) {
+  const std::string name = options.Get("topic");
+  auto state = options.Has("replace") ? UndoStateOf(cluster, name) : std::nullopt;
+  const std::string source = state ? (*state)[kRemoteSourceConfig] : "";
+  return source.starts_with(name + ":") ? std::string(Split(source, ':')[1]) : name;
 }
 
 // The objects are not compressed, so their size then says little.
@@ -86,13 +104,20 @@ void CheckRoomForUndo(Cluster& cluster, const UndoPlan& plan, std::int64_t bytes
         " free. Lower --replication-factor, or read the topic with gneiss run --restore_topics.");
 }
 
-void CreateUndoTopic(Cluster& cluster, const UndoPlan& plan, const std::string& target,
-                     BackupAction action) {
+void AwaitRoomForUndo(Cluster& cluster, const UndoPlan& plan, BackupAction action) {
   std::int64_t bytes = 0;
   for (const auto& one : plan.partitions)
     bytes += action == BackupAction::kPlanUndoDeleted ? one.bytes : one.dropped_bytes;
   bytes *= std::max<std::int64_t>(plan.replication_factor, 1);
   cluster.Retry([&] { CheckRoomForUndo(cluster, plan, bytes); });
+}
+
+void SetConfig(UndoPlan& plan, const std::string& name, const std::optional<std::string>& value) {
+  std::erase_if(plan.configs, [&](const auto& config) { return config.name == name; });
+  if (value) plan.configs.push_back({name, *value});
+}
+
+void CreateUndoTopic(Cluster& cluster, const UndoPlan& plan, const std::string& target) {
   client::CreateTopics::Topic topic{target, static_cast<std::int32_t>(plan.partitions.size()),
                                     plan.replication_factor};
   for (const auto& [name, value] : plan.configs) topic.configs.push_back({name, value});
@@ -132,22 +157,95 @@ protocol::BackupResponse AwaitImport(BackupCalls& calls, const std::string& targ
   }
 }
 
+// Members that kept running have positions in another log, or have found no offsets.
+UndoPlan RestoreOffsets(Cluster& cluster, BackupCalls& calls, const UndoPlan& plan,
+                        const std::string& target, bool is_new) {
+  std::vector<std::string> problems;
+  const auto for_each_group = [&](auto step) {
+    for (const std::string& group : plan.groups) {
+      try {
+        step(cluster, group, target);
+      } catch (const Failure& failure) {
+        problems.push_back("members of group " + group +
+                           " may keep other positions: " + PlainText(failure));
+      }
+    }
+  };
+  if (is_new) for_each_group(ForgetPositions);
+  UndoPlan restored = calls.OnAny(BackupAction::kRestoreOffsets, {target}, plan.groups);
+  for_each_group(RejoinReaders);
+  restored.problems.insert(restored.problems.end(), problems.begin(), problems.end());
+  return restored;
+}
+
+// They come back from the bucket as a topic of their own, which stays if anything fails.
+void AppendNewerRecords(Cluster& cluster, BackupCalls& calls, const std::string& id,
+                        const std::string& target, std::set<std::string>& problems) {
+  // If its backup was turned off and on, the bucket has it several times, the newest last.
+  const auto known = calls.OnAny(BackupAction::kPlanUndoDeleted, {id}).deleted_topics;
+  UndoPlan plan =
+      FetchUndoPlan(calls, known.empty() ? id : known.back().id, BackupAction::kPlanUndoDeleted);
+  if (std::ranges::all_of(plan.partitions,
+                          [](const auto& one) { return one.end_offset <= 0 && one.gaps.empty(); }))
+    return;
+  const std::string newer = target.substr(0, 200) + "-newer-" + id.substr(0, 8);
+  SetConfig(plan, "retention.ms", "-1");
+  SetConfig(plan, "retention.bytes", "-1");
+  SetConfig(plan, server::kRemoteBackupConfig, "false");
+  SetConfig(plan, server::kDelayTargetConfig, std::nullopt);
+  if (auto state = UndoStateOf(cluster, newer); !ResumesUndo(state, plan))
+    CreateUndoTopic(cluster, plan, newer);
+  AwaitImport(calls, newer, plan.partitions.size(), problems);
+  for (const auto& one : plan.partitions) AddUndoGaps(newer, one, problems);
+  try {
+    const std::size_t count = AppendTopic(cluster, newer, target);
+    std::cout << "Appended the records of the newer topic: " << count << ".\n";
+  } catch (const Failure& failure) {
+    if (IsTransient(failure)) throw;  // another run repeats it
+    problems.insert("not all records of the newer topic were appended, and they stay in " + newer +
+                    ": " + PlainText(failure));
+    return AlterConfig(cluster, ConfigKind::kTopic, newer, {ConfigToDelete(kRemoteSourceConfig)});
+  }
+  DeleteTopics(cluster, {newer});
+}
+
 }  // namespace
 
 int RunUndo(Cluster& cluster, BackupCalls& calls, const Options& options) {
   options.Forbid("expired", {"replaced"});
+  options.Forbid("replace", {"as", "expired", "replaced"});
   const BackupAction action = options.Has("expired")    ? BackupAction::kPlanUndoExpired
                               : options.Has("replaced") ? BackupAction::kPlanUndoReplaced
                                                         : BackupAction::kPlanUndoDeleted;
   if (options.All("topic").size() != 1) throw CommandFailed("Name one topic.");
-  UndoPlan plan = FetchUndoPlan(calls, options.Get("topic"), action);
+  UndoPlan plan = FetchUndoPlan(calls, SourceOfUndo(cluster, options), action);
   plan.replication_factor = static_cast<std::int16_t>(
       FindPositive(options, "replication-factor", INT16_MAX).value_or(plan.replication_factor));
   const std::string target = options.Get("as", plan.partitions.front().topic);
-  if (!ResumesUndo(cluster, plan, target)) CreateUndoTopic(cluster, plan, target, action);
   const bool is_deleted = action == BackupAction::kPlanUndoDeleted;
+  std::optional<Settings> state = UndoStateOf(cluster, target);
+  const bool resumes = ResumesUndo(state, plan);
+  std::string newer = resumes ? (*state)[kRemoteReplacingConfig] : "";
+  if (state && (!resumes || !newer.empty()) && !options.Has("replace")) {
+    if (!is_deleted || options.Has("as"))
+      throw CommandFailed("Topic " + target + " exists. Choose another name with --as.");
+    throw CommandFailed("Topic " + target +
+                        " exists again; a running client may have created it. Add --replace to "
+                        "restore the deleted topic under that name and append the newer records to "
+                        "it, or choose another name with --as.");
+  }
+  if (!resumes) {
+    if (options.Has("replication-factor"))
+      SetConfig(plan, server::kReplicationConfig, std::nullopt);
+    AwaitRoomForUndo(cluster, plan, action);
+    if (state) {
+      newer = DeleteNewerTopic(cluster, calls, target);
+      SetConfig(plan, kRemoteReplacingConfig, newer);
+    }
+    CreateUndoTopic(cluster, plan, target);
+  }
   const auto offsets =
-      is_deleted ? calls.OnAny(BackupAction::kRestoreOffsets, {target}, plan.groups) : UndoPlan();
+      is_deleted ? RestoreOffsets(cluster, calls, plan, target, !resumes) : UndoPlan();
   for (const std::string& group : offsets.groups)
     std::cout << "Restored the offsets of group " << PrintableText(group) << ".\n";
   std::set<std::string> problems(plan.problems.begin(), plan.problems.end());
@@ -165,6 +263,10 @@ int RunUndo(Cluster& cluster, BackupCalls& calls, const Options& options) {
     AddUndoGaps(target, planned, problems);
     if (end < planned.end_offset) planned.problem = "it was not filled to its end";
     if (!planned.problem.empty()) problems.insert(name + ": " + planned.problem);
+  }
+  if (!newer.empty()) {
+    AppendNewerRecords(cluster, calls, newer, target, problems);
+    AlterConfig(cluster, ConfigKind::kTopic, target, {ConfigToDelete(kRemoteReplacingConfig)});
   }
   // Otherwise another run can restore the remaining offsets.
   if (offsets.problems.empty())

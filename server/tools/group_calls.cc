@@ -7,6 +7,7 @@
 #include "protocol/messages/consumer_group_describe.h"
 #include "protocol/messages/delete_groups.h"
 #include "protocol/messages/describe_groups.h"
+#include "protocol/messages/leave_group.h"
 #include "protocol/messages/list_groups.h"
 #include "protocol/messages/offset_delete.h"
 #include "server/net/client/calls/offset_commit.h"
@@ -192,6 +193,24 @@ std::map<TopicPartition, std::int16_t> DeleteOffsets(
       }
     }
     return codes;
+  });
+}
+
+void RemoveMembers(Cluster& cluster, const std::string& group,
+                   const std::vector<GroupMember>& members) {
+  protocol::LeaveGroupRequest request;
+  request.group_id = group;
+  for (const GroupMember& member : members) {
+    request.members.emplace_back().member_id = member.id;
+    if (!member.instance_id.empty()) request.members.back().group_instance_id = member.instance_id;
+  }
+  cluster.AtCoordinator({group}, [&](std::int32_t coordinator) {
+    const auto response = cluster.Call<protocol::LeaveGroupResponse>(request, coordinator);
+    Check(response.error_code);
+    for (const auto& member : response.members) {
+      if (member.error_code != ToWire(protocol::ErrorCode::kUnknownMemberId))
+        Check(member.error_code);
+    }
   });
 }
 

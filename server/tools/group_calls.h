@@ -63,6 +63,9 @@ void CommitOffsets(Cluster& cluster, const std::string& group,
 std::map<TopicPartition, std::int16_t> DeleteOffsets(Cluster& cluster, const std::string& group,
                                                      const std::vector<TopicPartition>& partitions);
 
+// They join again when they notice.
+void RemoveMembers(Cluster& cluster, const std::string& group,
+                   const std::vector<GroupMember>& members);
 void DeleteGroup(Cluster& cluster, const std::string& group);
 
 }  // namespace gneiss::tools

@@ -10,10 +10,11 @@ namespace {
 
 constexpr std::int32_t kRecordFetchBytes = 256 << 10;
 
-Status CopyBatch(const records::RecordBatchView& batch, FetchedRecords& fetched) {
+Status CopyBatch(const records::RecordBatchView& batch, records::AbortedFilter& aborted,
+                 FetchedRecords& fetched) {
   GNEISS_RETURN_IF_ERROR(batch.VerifyCrc());
   fetched.end = batch.header().next_offset().value();
-  if (batch.header().is_control()) return {};
+  if (aborted.IsAborted(batch.header()) || batch.header().is_control()) return {};
   GNEISS_ASSIGN_OR_RETURN(auto iterator, records::RecordIterator::Open(batch));
   while (true) {
     GNEISS_ASSIGN_OR_RETURN(const auto record, iterator.Next());
@@ -22,18 +23,19 @@ Status CopyBatch(const records::RecordBatchView& batch, FetchedRecords& fetched)
     OwnedRecord& copy = fetched.by_offset[record->offset.value()];
     copy.key = record->key;
     copy.value = record->value;
+    copy.timestamp = record->timestamp;
     for (const auto& header : record->headers) copy.headers.emplace_back(header.key, header.value);
   }
 }
 
-Status CopyBatches(const SharedBytes& bytes, FetchedRecords& fetched) {
-  records::BatchScanner scanner(bytes.view());
+Status CopyBatches(client::FetchedBatches batches, FetchedRecords& fetched) {
+  records::BatchScanner scanner(batches.bytes.view());
   while (true) {
     const auto batch = scanner.Next();
     // The last batch of a response may be truncated, but not the first.
     if (!batch && fetched.end == fetched.first) return std::unexpected(batch.error());
     if (!batch || !*batch) return {};
-    GNEISS_RETURN_IF_ERROR(CopyBatch(**batch, fetched));
+    GNEISS_RETURN_IF_ERROR(CopyBatch(**batch, batches.aborted, fetched));
   }
 }
 
@@ -49,7 +51,8 @@ bool ProduceOneBatch(Cluster& cluster, const TopicPartition& partition,
   for (const OwnedRecord& record : owned) {
     std::vector<records::HeaderView> headers;
     for (const auto& [key, value] : record.headers) headers.push_back({key, value});
-    builder.Add(records::NewRecord{Clock::System().WallMs(), record.key, record.value, headers});
+    builder.Add(records::NewRecord{record.timestamp.value_or(Clock::System().WallMs()), record.key,
+                                   record.value, headers});
   }
   const client::Produce call{
       .partitions = {{partition.ForCall(), SharedBytes::Own(ValueOrThrow(builder.Build()))}},
@@ -87,12 +90,12 @@ client::FetchedBatches FetchBatches(Cluster& cluster, const TopicPartition& part
   });
 }
 
-FetchedRecords FetchRecords(Cluster& cluster, const TopicPartition& partition,
-                            std::int64_t offset) {
+FetchedRecords FetchRecords(Cluster& cluster, const TopicPartition& partition, std::int64_t offset,
+                            std::int8_t isolation_level) {
   FetchedRecords fetched{.first = offset, .end = offset};
   try {
-    const Status copied = CopyBatches(
-        FetchBatches(cluster, partition, offset, server::kReadUncommitted).bytes, fetched);
+    const Status copied =
+        CopyBatches(FetchBatches(cluster, partition, offset, isolation_level), fetched);
     if (!copied) throw KafkaError("CorruptRecordException", copied.error().detail);
   } catch (const Failure& failure) {
     if (failure.code() != protocol::ErrorCode::kOffsetOutOfRange &&

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <iostream>
 
-#include "protocol/messages/leave_group.h"
 #include "server/tools/cluster_calls.h"
 #include "server/tools/files.h"
 #include "server/tools/lists.h"
@@ -107,21 +106,7 @@ class ApplicationReset {
     }
     std::cout << "Force deleting all active members in the group: " << group_ << "\n";
     if (options_.Has("dry-run")) return;
-    protocol::LeaveGroupRequest request;
-    request.group_id = group_;
-    for (const GroupMember& member : members) {
-      request.members.emplace_back().member_id = member.id;
-      if (!member.instance_id.empty())
-        request.members.back().group_instance_id = member.instance_id;
-    }
-    cluster_.AtCoordinator({group_}, [&](std::int32_t coordinator) {
-      const auto response = cluster_.Call<protocol::LeaveGroupResponse>(request, coordinator);
-      Check(response.error_code);
-      for (const auto& member : response.members) {
-        if (member.error_code != ToWire(protocol::ErrorCode::kUnknownMemberId))
-          Check(member.error_code);
-      }
-    });
+    RemoveMembers(cluster_, group_, members);
   }
 
   // Returns how many it has removed.

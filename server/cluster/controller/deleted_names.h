@@ -25,10 +25,14 @@ class DeletedNames {
   // Those of `names` that were deleted a moment ago. Each deletion is told once.
   std::unordered_set<std::string> Take(const std::vector<std::string>& names) EXCLUDES(mutex_);
 
+  // Removes the names whose topic an undo has just deleted, in order to create it itself.
+  void RemoveReserved(std::vector<std::string>& names) EXCLUDES(mutex_);
+
  private:
   const Clock& clock_;
   Mutex mutex_;
-  std::unordered_map<std::string, TimePoint> deleted_ GUARDED_BY(mutex_);  // and when
+  std::unordered_map<std::string, TimePoint> deleted_ GUARDED_BY(mutex_);   // and when
+  std::unordered_map<std::string, TimePoint> reserved_ GUARDED_BY(mutex_);  // and until when
 };
 
 }  // namespace gneiss::server

@@ -52,6 +52,20 @@ TEST_F(DeletedNamesTest, ADeletionIsToldOnce) {
   EXPECT_THAT(names_.Take({"a", "b"}), IsEmpty());
 }
 
+TEST_F(DeletedNamesTest, AnUndoReservesTheNameForAWhile) {
+  const Uuid replaced = Create("a");
+  Change(protocol::ConfigRecord{
+      .resource_type = 2, .resource_name = "a", .name = "gneiss.remote.replacing", .value = "id"});
+  Delete(replaced);
+  Delete(Create("b"));
+  std::vector<std::string> now{"a", "b"}, later = now;
+  names_.RemoveReserved(now);
+  EXPECT_THAT(now, UnorderedElementsAre("b"));
+  clock_.Advance(60'000);
+  names_.RemoveReserved(later);
+  EXPECT_THAT(later, UnorderedElementsAre("a", "b"));
+}
+
 TEST_F(DeletedNamesTest, AfterAMomentNothingIsTold) {
   Delete(Create("a"));
   clock_.Advance(60'000);

@@ -1,28 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/tools/producer/partitioner.h"
 
-#include <zlib.h>
-
 #include <algorithm>
 #include <vector>
 
 #include "protocol/records/murmur2.h"
 #include "server/tools/client_settings.h"
+#include "server/tools/key_hashes.h"
 
 namespace gneiss::tools::producer {
 namespace {
-
-std::uint32_t Crc32(std::string_view key) {
-  return static_cast<std::uint32_t>(
-      ::crc32_z(0, reinterpret_cast<const Bytef*>(key.data()), key.size()));
-}
-
-// The absolute value of FNV-1a as a signed number.
-std::uint32_t Fnv1a(std::string_view key) {
-  std::uint32_t hash = 0x811c9dc5;
-  for (const char c : key) hash = (hash ^ static_cast<std::uint8_t>(c)) * 0x01000193U;
-  return std::min(hash, 0U - hash);
-}
 
 Failure InvalidPartitioner(const std::string& key, const std::string& value,
                            const std::string& reason) {
