@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What docs/guarantees.md promises about the fsyncs of offsets and transactions.
+"""The fsyncs of offsets and transactions where flush.messages is stated.
 
 Any later fsync of a store's WAL covers earlier writes too. So the write under test is the last one
 before each power cut, which discards all that was not fsynced.
@@ -26,6 +26,7 @@ from harness.wire import WireClient
 TOPIC = 2  # a type of config resource
 TRANSACTIONAL_ID_NOT_FOUND = 105
 OFFSETS, STATE = "__consumer_offsets", "__transaction_state"
+OPTED_OUT = {"log.flush.interval.messages": str(2**63 - 1)}
 RECORD = NewRecord(None, b"paid")
 
 
@@ -52,7 +53,7 @@ class DurabilityTest(unittest.TestCase):
         self.assertEqual(self.state_of("payer"), "Empty")
 
     def test_other_transactions_cause_no_fsync(self) -> None:
-        self.deploy(1, {})
+        self.deploy(1, OPTED_OUT)
         producer = RawProducer(self.call, "payer")
         RawProducer(self.call).send("plain", RECORD)  # a partition's first write fsyncs
         with self.deployment.disks[self.deployment.nodes[0]].being(State.FSYNCS_HUNG):
@@ -64,7 +65,7 @@ class DurabilityTest(unittest.TestCase):
     def test_other_topics_are_fsynced_before_the_decision_to_commit(self) -> None:
         first, second = (str(self.folder / "node-1" / name) for name in ("data", "data-2"))
         with mock.patch.dict(os.environ, COMPAT_DISK_DIRECTORY=second):
-            self.deploy(1, {}, log_dirs=("data", "data-2"))
+            self.deploy(1, OPTED_OUT, log_dirs=("data", "data-2"))
         self.deployment.move_topics({first: {"ledger", OFFSETS, STATE}, second: {"plain"}})
         (node,) = self.deployment.nodes
         client = self.enterContext(contextlib.closing(WireClient(node.place.address, "payer")))
@@ -81,19 +82,19 @@ class DurabilityTest(unittest.TestCase):
         self.assertEqual(self.state_of("payer"), "CompleteCommit")
 
     def test_each_replica_fsyncs_the_state_whatever_its_compression_type(self) -> None:
-        self.deploy(3, {})
+        self.deploy(3, OPTED_OUT)
         self.set_config(STATE, "compression.type", "gzip")
         RawProducer(self.call, "only-in-the-state").begin("ledger")
         self.assert_on_each_disk(b"only-in-the-state")
 
     def test_each_replica_fsyncs_a_state_topic_with_flush_messages(self) -> None:
-        self.deploy(3, {})
+        self.deploy(3, OPTED_OUT)
         self.set_config(STATE, "flush.messages", "1")
         RawProducer(self.call, "only-in-the-state")  # this record asks for no fsync by itself
         self.assert_on_each_disk(b"only-in-the-state")
 
     def test_each_replica_fsyncs_an_offsets_topic_with_flush_messages(self) -> None:
-        self.deploy(3, {})
+        self.deploy(3, OPTED_OUT)
         self.set_config(OFFSETS, "flush.messages", "1")
         producer = RawProducer(self.call, "payer")
         producer.begin("ledger")

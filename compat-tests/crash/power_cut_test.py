@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Power cuts and kills while busy partitions with flush.messages=1 share the journal."""
+"""Power cuts and kills while busy partitions share the journal."""
 
 import contextlib
 import os
@@ -31,7 +31,7 @@ class PowerCutTest(OwnBrokerCase):
         self.addCleanup(self.broker.kill)
         self.broker.start()
         self.bootstrap = self.broker.bootstrap
-        share.create_topic(self.call, TOPIC, PARTITIONS, {"flush.messages": "1"})
+        share.create_topic(self.call, TOPIC, PARTITIONS)
         self.fillers = 0
 
     def make_busy(self) -> None:

@@ -1,11 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A transaction on a topic with flush.messages=1 keeps its outcome through a power cut."""
+"""A transaction keeps its outcome through a power cut."""
 
 from harness.raw_producer import RawProducer
 from harness.records import NewRecord
 from volume_case import VolumeCase
 
-TOPIC = 2  # a type of config resource
 # Whether it commits (None: it stays open), and whether the markers are written before the cut.
 ROUNDS = [(True, False), (False, False), (True, True), (None, False), (False, True), (True, False)]
 
@@ -25,9 +24,6 @@ class PowerCutTest(VolumeCase):
     def test_three_brokers(self) -> None:
         self.deploy(3, {"broker.session.timeout.ms": "3000"})
         self._create_topics()
-        resource = {"ResourceType": TOPIC, "ResourceName": "__consumer_offsets"}
-        configs = [{"Name": "flush.messages", "Value": "1"}]
-        self.call("IncrementalAlterConfigs", 1, Resources=[resource | {"Configs": configs}])
         self._run_rounds("ledger")
 
     def test_followers_have_the_transaction_state_on_disk(self) -> None:
@@ -44,8 +40,8 @@ class PowerCutTest(VolumeCase):
             self.assertEqual(wal.count(b"only-in-the-state"), 2, f"Empty and Ongoing on {node.id}")
 
     def _create_topics(self) -> None:
-        self.create_topic("ledger", flush_messages="1")
-        self.create_topic("unsynced")
+        self.create_topic("ledger")
+        self.create_topic("unsynced", flush_messages=str(2**63 - 1))
         for key_type in (0, 1):
             self.call("FindCoordinator", 2, Key="payer", KeyType=key_type)
 

@@ -44,7 +44,7 @@ class Deployment:
         stack: contextlib.ExitStack,
         folder: pathlib.Path,
         size: int,
-        more: Mapping[str, str],
+        more: Mapping[str, str | None],
         network: Network | None = None,
         has_faulty_disks: bool = False,
         *,
@@ -213,6 +213,11 @@ class Deployment:
         self.ask(node, "AlterPartitionReassignments", 0, Topics=wanted)
         self.ask(node, "ElectLeaders", 2, TopicPartitions=None)
         raise UnavailableError(f"node {node.id} does not lead yet")
+
+    def reconnect(self) -> None:
+        """The next requests use new connections."""
+        for node in self.nodes:
+            self._disconnect(node)
 
     def _disconnect(self, node: Node) -> None:
         if node in self._clients:

@@ -62,23 +62,24 @@ class RawProducer:
 
     # These versions keep the producer's epoch, so only the markers separate its transactions.
     def begin(self, *topics: str) -> None:
-        fields = self._ids() | {"Topics": [{"Name": one, "Partitions": [0]} for one in topics]}
+        fields = self.ids | {"Topics": [{"Name": one, "Partitions": [0]} for one in topics]}
         self._call("AddPartitionsToTxn", 3, **{f"V3AndBelow{k}": v for k, v in fields.items()})
 
     def send_offset(self, group: str, topic: str, offset: int) -> None:
-        self._call("AddOffsetsToTxn", 3, GroupId=group, **self._ids())
+        self._call("AddOffsetsToTxn", 3, GroupId=group, **self.ids)
         topics = [{"Name": topic, "Partitions": [{"CommittedOffset": offset}]}]
-        self._call("TxnOffsetCommit", 2, GroupId=group, Topics=topics, **self._ids())
+        self._call("TxnOffsetCommit", 2, GroupId=group, Topics=topics, **self.ids)
 
     def end(self, commits: bool, awaits_markers: bool = True) -> None:
         def is_complete() -> bool:
             states = self._call("DescribeTransactions", 0, TransactionalIds=[self.transactional_id])
             return "Complete" in states["TransactionStates"][0]["TransactionState"]
 
-        self._call("EndTxn", 3, Committed=commits, **self._ids())
+        self._call("EndTxn", 3, Committed=commits, **self.ids)
         if awaits_markers:
             wait_until(is_complete, "the markers", SECONDS, 0.005)
 
-    def _ids(self) -> dict[str, Any]:
+    @property
+    def ids(self) -> dict[str, Any]:
         ids = {"ProducerId": self.id, "ProducerEpoch": self._epoch}
         return {"TransactionalId": self.transactional_id, **ids}

@@ -180,6 +180,9 @@ final class Node {
       setStandalone(settings);
     else
       setQuorum(settings);
+    if (!job.isStandalone()) // Kafka's defaults, where ours differ
+      for (String key : List.of("default.replication.factor", "min.insync.replicas"))
+        settings.putIfAbsent(key, "1");
     if (isController || job.isStandalone())
       for (Object user : Hollow.<List<?>>field(formatter(), "scramArguments"))
         command.add("--add_scram=" + user);
