@@ -156,7 +156,7 @@ def flushed(turn: Turn) -> Figures:
         "idempotence": "false",
         "linger_ms": 0,
     }
-    plain, _ = turn.measure(topic="plain", **shape)
+    plain, _ = turn.measure(topic="plain", topic_configs=f"flush.messages={2**63 - 1}", **shape)
     before = machine.disk_flushes(turn.data_dir)
     synced, _ = turn.measure(topic="flushed", topic_configs="flush.messages=1", **shape)
     flushes = machine.disk_flushes(turn.data_dir) - before

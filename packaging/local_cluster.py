@@ -61,9 +61,7 @@ def write_configs(files: list[pathlib.Path], first_port: int) -> None:
             f"node.id={node}\n"
             f"controller.quorum.voters={voters}\n"
             "controller.listener.names=CONTROLLER\n"
-            f"listeners=PLAINTEXT://{HOST}:{port},CONTROLLER://{HOST}:{controllers[node]}\n"
-            "default.replication.factor=3\n"
-            "min.insync.replicas=2\n",
+            f"listeners=PLAINTEXT://{HOST}:{port},CONTROLLER://{HOST}:{controllers[node]}\n",
             encoding="utf-8",
         )
 

@@ -301,7 +301,6 @@ class ChartTest(ExchangeCase):
             self.space.run("kubectl", "delete", "statefulset/gneiss", "--cascade=orphan")
             self.deploy(replicas=3, controllers=3)
             self.admin("cluster set-replication 3 --all-topics")
-            self.admin("configs --alter --broker-defaults --add-config min.insync.replicas=2")
         self.assertEqual(self.restarts(), [("gneiss-0", 0)])
         self.assert_voters(3)
 
