@@ -88,6 +88,7 @@ FOLDERS = {
         "replica/verify replica/health backup delay <boost/asio>",
     "server/backup":
         "remote upstream/offsets coordinator/group coordinator/group/share replica/partitions "
+        "coordinator/group/offsets "
         "cluster/member cluster/controller net/dispatch security config metadata <boost/json>",
     "server/remote":
         "remote/aws "
@@ -136,7 +137,7 @@ FOLDERS = {
         "upstream/client replica/partitions net/dispatch config metadata net/client/calls",
     "server/upstream/proxy":
         "upstream/topics upstream/offsets upstream/client replica/partitions metadata "
-        "net/client net/client/calls",
+        "coordinator/group/offsets net/client net/client/calls",
     "server/upstream/mirror":
         "upstream/topics upstream/offsets upstream/client replica/replication replica/partitions "
         "metadata net/client net/client/calls",

@@ -13,6 +13,7 @@
 #include "server/cluster/controller/undo_source.h"
 #include "server/config/tiering_rules.h"
 #include "server/coordinator/group/group_coordinator.h"
+#include "server/coordinator/group/offsets/upstream_group.h"
 #include "server/coordinator/group/share/share_group_api.h"
 #include "server/metadata/metadata_source.h"
 #include "server/metadata/remote_configs.h"
@@ -174,8 +175,9 @@ Result<protocol::BackupResponse> RestoreGroupOffsets(const MetadataImage& image,
     const auto& [group, is_share_group] = key;
     std::vector<CopiedPosition> positions;
     for (const auto& [partition, position] : by_partition) positions.push_back(position);
-    const Status set = is_share_group ? SetMissingShareStarts(offsets, group, positions)
-                                      : offsets.CommitCopiedPositions(group, positions);
+    const Status set =
+        is_share_group ? SetMissingShareStarts(offsets, group, positions)
+                       : offsets.CommitCopiedPositions(group, positions, kRestoredOffsetsMemberId);
     if (!set && set.error().code != Errc::kAlreadyExists) return std::unexpected(set.error());
     if (set) {
       response.groups.push_back(group);

@@ -23,7 +23,8 @@ namespace {
 using protocol::OffsetCommitRequest;
 
 bool IsOfUpstreamLink(const OffsetCommitRequest& request) {
-  return request.member_id == kCopiedOffsetsMemberId || request.member_id == kRewindMemberId;
+  return request.member_id == kCopiedOffsetsMemberId || request.member_id == kRewindMemberId ||
+         request.member_id == kRestoredOffsetsMemberId;
 }
 
 ErrorCode AuthorizeCommit(const Access& access, const OffsetCommitRequest& request) {

@@ -87,6 +87,20 @@ TEST_F(GroupShardUpstreamTest, OffsetsAreCopiedForAGroupWithMembers) {
   EXPECT_EQ(Fetch("g", kOrders0), 5);
 }
 
+// librdkafka may rejoin before its application has given up the old position.
+TEST_F(GroupShardUpstreamTest, AMemberCannotCommitOverARestoredOffsetThatNobodyHasFetched) {
+  const JoinResult member = MakeStable("g");
+  CommitRequest own = CommitOf({{kOrders0, 132}});
+  own.caller = {{member.member_id, std::nullopt}, member.generation};
+  CommitRequest restored = CommitOf({{kOrders0, 4}});
+  restored.is_copied = true;
+  restored.caller.identity.member_id = kRestoredOffsetsMemberId;
+  ASSERT_EQ(Send("g", restored)->value().at(0), ErrorCode::kNone);
+  EXPECT_EQ(Send("g", own)->value().at(0), ErrorCode::kRebalanceInProgress);
+  EXPECT_EQ(Fetch("g", kOrders0), 4);
+  EXPECT_EQ(Send("g", own)->value().at(0), ErrorCode::kNone);
+}
+
 TEST_F(GroupShardUpstreamTest, ACopyOvertakesNeitherACommitInFlightNorItsTransaction) {
   SetAppends(testing::FakePartitionLog::Appends::kHeld);
   CommitRequest request = CommitOf({{kOrders0, 3}});

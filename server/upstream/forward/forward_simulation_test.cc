@@ -239,7 +239,8 @@ class ForwardSimulation final : ForwardTransport, OffsetsClient {
   Status SetShareStarts(const std::string&, const std::vector<CopiedPosition>&) override {
     return {};
   }
-  Status CommitCopiedPositions(const std::string&, const std::vector<CopiedPosition>&) override {
+  Status CommitCopiedPositions(const std::string&, const std::vector<CopiedPosition>&,
+                               const char*) override {
     return {};
   }
 

@@ -184,11 +184,12 @@ std::vector<Status> BrokerOffsets::CommitCursors(const std::vector<CursorCommit>
 }
 
 Status BrokerOffsets::CommitCopiedPositions(const std::string& group,
-                                            const std::vector<CopiedPosition>& positions) {
+                                            const std::vector<CopiedPosition>& positions,
+                                            const char* member_id) {
   if (group == kUpstreamGroup) return {};  // upstream's own cursors
   CommitRequest request;
   request.is_copied = true;
-  request.caller.identity.member_id = kCopiedOffsetsMemberId;
+  request.caller.identity.member_id = member_id;
   for (const auto& [key, offset, metadata] : positions) {
     // Upstream may allow more metadata. The position matters more.
     const bool fits =

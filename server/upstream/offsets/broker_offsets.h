@@ -48,7 +48,8 @@ class BrokerOffsets final : public OffsetsClient {
   Result<std::vector<StoredCursor>> ReadCursors(const std::vector<CursorKey>& keys) override;
   std::vector<Status> CommitCursors(const std::vector<CursorCommit>& commits) override;
   Status CommitCopiedPositions(const std::string& group,
-                               const std::vector<CopiedPosition>& positions) override;
+                               const std::vector<CopiedPosition>& positions,
+                               const char* member_id) override;
   Status RewindGroups(const std::vector<CopiedPosition>& ends) override;
   Result<std::vector<Offset>> ReadShareStarts(const std::string& group,
                                               const std::vector<CursorKey>& keys) override;

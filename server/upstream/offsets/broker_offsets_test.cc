@@ -140,7 +140,7 @@ TEST_P(BrokerOffsetsTest, ClientsCanNeitherJoinTheGroupNorDeleteCursorsInUse) {
 
 TEST_P(BrokerOffsetsTest, CopiedPositionsAreMarked) {
   ASSERT_TRUE(offsets_.CommitCopiedPositions(
-      "g", {{Key(0), Offset(5), "m"}, {Key(1), Offset(6), "too long"}}));
+      "g", {{Key(0), Offset(5), "m"}, {Key(1), Offset(6), "too long"}}, kCopiedOffsetsMemberId));
   const FetchedOffsets stored = broker_.groups().FetchAllOffsets("g");
   EXPECT_TRUE(stored.offsets.at(0).offset->is_copied);
   EXPECT_EQ(stored.offsets.at(0).offset->metadata, "m");

@@ -58,8 +58,10 @@ class OffsetsClient {
 
   // Stores positions as copied (CommittedOffset::is_copied), without a leader epoch and as durably
   // as cursors. Skips those that are unchanged, and partitions that the group has committed here.
+  // `member_id`: kCopiedOffsetsMemberId or kRestoredOffsetsMemberId.
   virtual Status CommitCopiedPositions(const std::string& group,
-                                       const std::vector<CopiedPosition>& positions) = 0;
+                                       const std::vector<CopiedPosition>& positions,
+                                       const char* member_id) = 0;
 
   // Moves each group that is beyond one of these offsets back to it, except for share groups with
   // members.

@@ -12,6 +12,7 @@
 #include "server/base/error_mapping.h"
 #include "server/base/internal_topic_names.h"
 #include "server/base/text.h"
+#include "server/coordinator/group/offsets/upstream_group.h"
 #include "server/net/client/calls/find_coordinator.h"
 #include "server/upstream/offsets/offsets_client.h"
 #include "server/upstream/proxy/source_leader.h"
@@ -221,7 +222,8 @@ Result<bool> PositionCopier::Store(const std::string& group, UpstreamPositions p
                       .metadata = std::move(position.metadata)});
   }
   if (copies.empty()) return false;
-  GNEISS_RETURN_IF_ERROR(parts_.offsets.CommitCopiedPositions(group, copies));
+  GNEISS_RETURN_IF_ERROR(
+      parts_.offsets.CommitCopiedPositions(group, copies, kCopiedOffsetsMemberId));
   return true;
 }
 

@@ -100,6 +100,15 @@ void GroupOffsets::Commit(const std::string& name, const CommitRequest& request,
   groups_.writer().WriteCommit(name, std::move(records), options, std::move(done));
 }
 
+bool GroupOffsets::IsUnread(const std::string& group, const TopicPartition& tp, Instant now) const {
+  if (unread_.empty()) return false;
+  const auto found = unread_.find({group, tp});
+  if (found == unread_.end()) return false;
+  if (now.wall_ms < found->second) return true;
+  unread_.erase(found);
+  return false;
+}
+
 // Fills `write` with the codes of what is refused and the records of the rest.
 void GroupOffsets::BeginCommit(GroupEntry& group, const CommitRequest& request, Instant now,
                                CommitWrite& write) const {
@@ -129,6 +138,8 @@ void GroupOffsets::BeginCommit(GroupEntry& group, const CommitRequest& request, 
       unwritten = AdmitCursor(group.offsets, item.tp, offset);
     } else if (request.is_copied && request.caller.identity.member_id == kRewindMemberId) {
       unwritten = AdmitRewind(group.offsets, item.tp, offset);
+    } else if (request.caller.generation >= 0 && IsUnread(group.name, item.tp, now)) {
+      unwritten = ErrorCode::kRebalanceInProgress;
     } else if (!AdmitOffset(group, item)) {
       unwritten = ErrorCode::kInvalidCommitOffsetSize;
     } else if (request.is_copied) {
@@ -153,6 +164,8 @@ void GroupOffsets::BeginCommit(GroupEntry& group, const CommitRequest& request, 
         group.activity.is_self_assigned = !is_member;
       }
     }
+    if (request.is_copied && request.caller.identity.member_id == kRestoredOffsetsMemberId)
+      unread_[{group.name, item.tp}] = now.wall_ms + kUnreadMaxMs;
     group.offsets.BeginWrite(item.tp);
     write.records.push_back(std::move(*record));
     write.offsets.push_back({i, item.tp, std::move(offset)});
@@ -218,6 +231,7 @@ FetchedOffsets GroupOffsets::Fetch(const std::string& name,
   for (const TopicPartition& tp : wanted) {
     FetchedOffset& one = fetched.offsets.emplace_back(FetchedOffset{.tp = tp});
     if (found == nullptr) continue;
+    if (!unread_.empty()) unread_.erase({name, tp});
     one.is_unstable = reader.wants_stable && found->offsets.HasPending(tp);
     one.offset = found->offsets.Find(tp.topic, tp.partition);
   }

@@ -10,6 +10,7 @@
 #include <set>
 #include <string>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "server/coordinator/group/common/group_table.h"
@@ -73,9 +74,11 @@ class GroupOffsets {
 
  private:
   struct CommitWrite;
+  static constexpr std::int64_t kUnreadMaxMs = 300'000;  // the clients' max.poll.interval.ms
 
   void BeginCommit(GroupEntry& group, const CommitRequest& request, Instant now,
                    CommitWrite& write) const;
+  bool IsUnread(const std::string& group, const TopicPartition& tp, Instant now) const;
   // `first`: the log offset of its first record, or why it failed.
   void EndCommit(CommitWrite& write, const Result<Offset>& first);
   void EraseNow(GroupEntry& group, const std::vector<TopicPartition>& partitions);
@@ -89,6 +92,9 @@ class GroupOffsets {
   const std::size_t metadata_max_;  // in Java's characters
   // The groups that have offsets in each producer's open transaction.
   std::unordered_map<ProducerId, std::set<std::string>> transactions_;
+  // Offsets that an undo has restored and nobody has fetched yet, and until when that matters. A
+  // member's position there is still one in the topic that was replaced.
+  mutable std::map<std::pair<std::string, TopicPartition>, TimestampMs> unread_;
   GroupCounters counters_;
 };
 

@@ -19,6 +19,8 @@ namespace gneiss::server {
 inline constexpr char kUpstreamGroup[] = "gneiss.upstream";
 // The member id of an OffsetCommit request that carries positions copied from upstream.
 inline constexpr char kCopiedOffsetsMemberId[] = "gneiss.upstream";
+// Likewise for the offsets that an undo restores.
+inline constexpr char kRestoredOffsetsMemberId[] = "gneiss.undo";
 // Likewise for the offsets at which upstream's log was truncated.
 inline constexpr char kRewindMemberId[] = "gneiss.upstream.rewind";
 
