@@ -3,6 +3,8 @@
 
 import base64
 import contextlib
+import hashlib
+import hmac
 import http.client
 import os
 import pathlib
@@ -44,6 +46,30 @@ def client_context(pem: pathlib.Path | None = None) -> ssl.SSLContext:
     if pem:
         context.load_cert_chain(pem)
     return context
+
+
+def scram(
+    client: WireClient,
+    user: str,
+    password: str,
+    header: str = "n,,",
+    final_nonce: str = "abc",
+    extensions: str = "",
+) -> int:
+    """The error code of SCRAM-SHA-256 after its handshake. The client's nonce is at first abc."""
+    bare = f"n={user},r=abc{extensions}"
+    first = client.call("SaslAuthenticate", 1, AuthBytes=header + bare)["AuthBytes"].decode()
+    nonce, salt, iterations = (part[2:] for part in first.split(","))
+    key = hashlib.pbkdf2_hmac("sha256", password.encode(), base64.b64decode(salt), int(iterations))
+    key = hmac.digest(key, b"Client Key", "sha256")
+    final = f"c={base64.b64encode(header.encode()).decode()},r={final_nonce}{nonce[3:]}"
+    signature = hmac.digest(
+        hashlib.sha256(key).digest(), f"{bare},{first},{final}".encode(), "sha256"
+    )
+    proof = base64.b64encode(bytes(a ^ b for a, b in zip(key, signature, strict=True)))
+    return int(
+        client.call("SaslAuthenticate", 1, AuthBytes=f"{final},p={proof.decode()}")["ErrorCode"]
+    )
 
 
 class SecurityCase(unittest.TestCase):

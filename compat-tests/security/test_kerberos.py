@@ -253,11 +253,24 @@ class KeysTest(KerberosCase):
         ap_rep, wrapped = client.read_frame(), client.read_frame()
         self.assertEqual((ap_rep[:1], wrapped[:2]), (b"\x60", b"\5\4"))
 
-    def test_an_expired_ticket_is_refused_on_both_sides(self) -> None:
+    def serve_without_clock_skew(self) -> None:
         strict = self.kdc.config.read_text().replace("clockskew = 300", "clockskew = 1")
         os.environ["KRB5_CONFIG"] = str(self.write("strict.conf", strict))
         self.serve()
         self.use_client({})
+
+    def test_a_connection_ends_with_its_ticket(self) -> None:
+        self.serve_without_clock_skew()
+
+        def was_closed() -> bool:
+            self.kinit("-l", "3s")
+            self.tool(f"{CONSUME} 1 --timeout-ms 6000")
+            return "its Kerberos ticket has expired" in self.log()
+
+        self.wait_until(was_closed)
+
+    def test_an_expired_ticket_is_refused_on_both_sides(self) -> None:
+        self.serve_without_clock_skew()
         address, tokens = self.address, []
 
         def has_token() -> bytes:

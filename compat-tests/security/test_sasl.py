@@ -3,16 +3,21 @@
 
 import base64
 import contextlib
-import hashlib
-import hmac
 import pathlib
 import re
 import select
 import socket
+import ssl
 import struct
 
 from harness.wire import WireClient
-from security_case import AUTHENTICATION_FAILED, INVALID_REQUEST, SecurityCase, client_context
+from security_case import (
+    AUTHENTICATION_FAILED,
+    INVALID_REQUEST,
+    SecurityCase,
+    client_context,
+    scram,
+)
 
 CAROL = "SCRAM-SHA-256=[name=carol,password=carol-secret]"
 
@@ -23,21 +28,9 @@ class SaslTest(SecurityCase):
         return client, client.call("SaslAuthenticate", 1, AuthBytes=message)["AuthBytes"].decode()
 
     def scram(self, header: str = "n,,", final_nonce: str = "abc") -> int:
-        """The error code for carol, whose part of the nonce is at first abc."""
-        client, first = self.server_first(header + "n=carol,r=abc")
-        self.assertTrue(first)
-        nonce, salt, iterations = (part[2:] for part in first.split(","))
-        key = hashlib.pbkdf2_hmac(
-            "sha256", b"carol-secret", base64.b64decode(salt), int(iterations)
-        )
-        key = hmac.digest(key, b"Client Key", "sha256")
-        final = f"c={base64.b64encode(header.encode()).decode()},r={final_nonce}{nonce[3:]}"
-        text = f"n=carol,r=abc,{first},{final}".encode()
-        signature = hmac.digest(hashlib.sha256(key).digest(), text, "sha256")
-        proof = base64.b64encode(bytes(a ^ b for a, b in zip(key, signature, strict=True)))
-        return client.call("SaslAuthenticate", 1, AuthBytes=f"{final},p={proof.decode()}")[
-            "ErrorCode"
-        ]
+        """The error code for carol."""
+        client = self.handshake("SCRAM-SHA-256")
+        return scram(client, "carol", "carol-secret", header=header, final_nonce=final_nonce)
 
     def test_scram_compares_the_whole_nonce(self) -> None:
         self.start({}, flags=["--add_scram", CAROL])
@@ -91,17 +84,22 @@ class SaslTest(SecurityCase):
         self.assertNotIn("-secret", self.log())
         self.assertIn("gneiss_failed_authentications_total 2\n", self.metrics())
 
+    def is_refused(self, user: str, tls: ssl.SSLContext | None = None) -> bool:
+        with contextlib.suppress(EOFError):  # it was revoked while it authenticated
+            return not self.authenticate(user, tls)
+        return False
+
     def test_users_can_be_removed_while_the_key_store_is_damaged(self) -> None:
         self.start({}, ["SASL_SSL"])
         self.assertTrue(self.authenticate("eve", client_context()))
         self.write("broker.pem", "damaged")
         self.set_users("admin")
-        self.wait_until(lambda: not self.authenticate("eve", client_context()))
+        self.wait_until(lambda: self.is_refused("eve", client_context()))
 
     def test_the_last_user_can_be_removed(self) -> None:
         self.start({})
         self.set_users()
-        self.wait_until(lambda: not self.authenticate("admin"))
+        self.wait_until(lambda: self.is_refused("admin"))
 
     def test_a_client_cannot_name_the_jaas_file(self) -> None:
         self.start({})
@@ -129,8 +127,8 @@ class SaslTest(SecurityCase):
         self.start({"connections.max.reauth.ms": 600_000})
         clients = {user: self.authenticate(user) for user in ("admin", "eve")}
         self.set_users("admin")
-        for user, code in (("admin", 0), ("eve", AUTHENTICATION_FAILED)):
-            clients[user].call("SaslHandshake", 1, Mechanism="PLAIN")
-            token = f"\0{user}\0{user}-secret"
-            response = clients[user].call("SaslAuthenticate", 1, AuthBytes=token)
-            self.assertEqual(response["ErrorCode"], code)
+        clients["admin"].call("SaslHandshake", 1, Mechanism="PLAIN")
+        response = clients["admin"].call("SaslAuthenticate", 1, AuthBytes="\0admin\0admin-secret")
+        self.assertEqual(response["ErrorCode"], 0)
+        with self.assertRaises((EOFError, ConnectionError)):
+            clients["eve"].call("SaslHandshake", 1, Mechanism="PLAIN")

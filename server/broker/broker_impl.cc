@@ -579,6 +579,7 @@ void BrokerImpl::FollowDynamicConfig() {
       GNEISS_ASSIGN_OR_RETURN(ListenerSet::Listeners bound, listeners_.Bind(wanted, settings));
       return std::make_shared<ListenerSet::Listeners>(std::move(bound));
     });
+  metadata_->Subscribe(&NoteCredentialChanges);
   quotas_.Set(metadata_->image()->client_quotas());
   metadata_->Subscribe([this](const MetadataImage& before, const MetadataImage& after) {
     if (&before.client_quotas() != &after.client_quotas()) quotas_.Set(after.client_quotas());

@@ -10,9 +10,32 @@
 #include "server/broker/part_options.h"
 #include "server/config/security_keys.h"
 #include "server/net/proxy_protocol.h"
+#include "server/security/credential_changes.h"
 #include "server/security/tls_changes.h"
 
 namespace gneiss::server {
+namespace {
+
+// Null unless other nodes use the listener. See ListenerSecurity::node_login.
+std::shared_ptr<const SaslLogin> NodeLoginOf(const BrokerConfig& config,
+                                             const ListenerConfig& listener,
+                                             const ConfigMap& settings) {
+  const bool is_for_brokers = listener.name == config.inter_broker_listener;
+  const bool is_for_controllers =
+      config.controller &&
+      std::ranges::count(config.controller->listeners, listener.name, &ListenerConfig::name) > 0;
+  if (!config.quorum || (!is_for_brokers && !is_for_controllers)) return nullptr;
+  const ListenerSettings own(settings, listener.name);
+  const char* const key = is_for_controllers ? "sasl.mechanism.controller.protocol"
+                                             : "sasl.mechanism.inter.broker.protocol";
+  if (!UsesSasl(listener.protocol) || own.Text(key) == "GSSAPI")
+    return std::make_shared<const SaslLogin>();
+  WatchedFiles files;
+  return std::make_shared<const SaslLogin>(
+      ReadSaslLogin(own, listener.name, key, files).value_or(SaslLogin()));
+}
+
+}  // namespace
 
 NodeSecurity::NodeSecurity(const BrokerConfig& config, std::function<MetadataImagePtr()> image)
     : config_(config),
@@ -42,11 +65,13 @@ Result<ListenerOptions> NodeSecurity::OptionsOf(const ListenerConfig& listen,
                           ReadListenerSecurity(listen, settings, Fetcher()));
   ListenerOptions options = ListenerOptionsOf(config_, listen);
   options.security = std::move(security);
+  options.security.node_login = NodeLoginOf(config_, listen, settings);
   GNEISS_ASSIGN_OR_RETURN(options.trusted_proxies, ReadTrustedProxies(config_, listen.name));
   if (listen.protocol == SecurityProtocol::kPlaintext) return options;
   options.renew_security = [this, listen](ListenerSecurity old) {
     WatchedFiles files;
     const ConfigMap current = SettingsIn(*image_(), &files);
+    old.node_login = NodeLoginOf(config_, listen, current);
     return RenewListenerSecurity(std::move(old), listen, current, Fetcher(), std::move(files));
   };
   return options;
@@ -93,6 +118,12 @@ Status NodeSecurity::CheckBrokersCanConnect(const ListenerConfig& listener,
                                                                                : listener.host),
        .has_peers = image->brokers().size() > 1,
        .has_authorizer = config_.authorizer.enabled});
+}
+
+void NoteCredentialChanges(const MetadataImage& before, const MetadataImage& after) {
+  if (&before.scram_credentials() != &after.scram_credentials() ||
+      &before.delegation_tokens() != &after.delegation_tokens())
+    CredentialChanges::Note();
 }
 
 bool ChangesBrokerConfigs(const MetadataImage& before, const MetadataImage& after) {

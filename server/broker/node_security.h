@@ -44,6 +44,9 @@ class NodeSecurity {
   mutable RemoteKeys remote_keys_;
 };
 
+// A subscriber of the metadata, through which sessions learn that their user or token is gone.
+void NoteCredentialChanges(const MetadataImage& before, const MetadataImage& after);
+
 // Whether a dynamic config of any broker differs.
 bool ChangesBrokerConfigs(const MetadataImage& before, const MetadataImage& after);
 

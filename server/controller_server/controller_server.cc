@@ -181,6 +181,7 @@ Status ControllerServer::OpenQuorum(RaftService::FailureHandler on_failure) {
       config_, *raft_,
       QuorumController::Options{.advertised_listeners = config_.controller->advertised_listeners,
                                 .to_controllers = peers});
+  controller_->Subscribe(&NoteCredentialChanges);
   controller_->Subscribe([this](const MetadataImage& before, const MetadataImage& after) {
     if (&before.client_quotas() != &after.client_quotas()) quotas_.Set(after.client_quotas());
     if (!HasBootstrapRecords(after)) has_loaded_metadata_ = false;  // the store was set aside

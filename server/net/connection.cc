@@ -64,6 +64,8 @@ Connection::Connection(asio::ip::tcp::socket socket, ConnectionInfo info, std::s
                 ? nullptr
                 : std::make_unique<SaslSession>(security.sasl, services.scram_accounts,
                                                 services.clock, info_.listener, peer_)),
+      login_(tls_ == nullptr && sasl_ == nullptr ? nullptr
+                                                 : std::make_unique<LoginWatch>(security)),
       last_answer_(reader_.last_read()),
       last_write_(reader_.last_read()),
       idle_timer_(socket_.get_executor()),
@@ -134,6 +136,14 @@ void Connection::CloseForMemory() {
   Close(CloseReason::kMemory);
 }
 
+void Connection::CloseIfRevoked() {
+  if (login_ == nullptr || closed_) return;
+  const Status valid = login_->Check(services_.clock.WallMs());
+  if (valid) return;
+  services_.complaints.Closing(peer_, info_.listener, valid.error().detail);
+  Close(CloseReason::kUnknownUser);
+}
+
 asio::awaitable<void> Connection::ReadLoop(std::shared_ptr<Connection> self) {
   Connection& c = *self;
   while (!c.closed_) {
@@ -173,6 +183,7 @@ asio::awaitable<void> Connection::ReadLoop(std::shared_ptr<Connection> self) {
       co_await c.turn_.Wait();
     }
     c.frame_waits_since_.reset();
+    c.CloseIfRevoked();
     if (c.closed_) co_return;
     if (c.sasl_ != nullptr) {
       const Status admitted = c.sasl_->CheckRequest((*request)->api_key());
@@ -304,6 +315,9 @@ void Connection::Finish(Request& request, Status served, wire::Writer& out) {
   } else if (large_api_ == &request.api()) {
     large_api_ = nullptr;
   }
+  if (sasl_ != nullptr && request.api_key() == ApiKey::kSaslAuthenticate)
+    login_->Watch(sasl_->proof());
+  CloseIfRevoked();  // the request may have waited
   if (closed_) return;
   if (request.pause().count() > 0) HoldRequests(request.pause());
   if (served && !request.close_reason() && !request.suppressed()) {

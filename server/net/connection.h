@@ -33,6 +33,7 @@
 #include "server/net/response_queue.h"
 #include "server/net/send_buffer.h"
 #include "server/security/listener_security.h"
+#include "server/security/login_watch.h"
 #include "server/security/sasl_session.h"
 #include "server/security/tls_stream.h"
 
@@ -100,6 +101,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   }
   // Takes it away from one that holds it for too long while others wait.
   void CloseForMemory();
+  // Closes it if its client's credentials are revoked or have expired.
+  void CloseIfRevoked();
 
  private:
   class Request;
@@ -174,6 +177,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::string bulk_lane_;                      // of its first large response
   std::shared_ptr<const void> output_charge_;  // for what it has besides records
   const std::unique_ptr<SaslSession> sasl_;    // null: the listener's protocol has none
+  const std::unique_ptr<LoginWatch> login_;    // null: it has neither TLS nor SASL
   std::function<void(Connection&)> on_closed_;
   std::vector<Request*> in_flight_;  // started, not answered
   std::size_t unadmitted_ = 0;       // of those, the ones that no Produce may pass

@@ -29,6 +29,7 @@ asio::awaitable<void> Connection::ShakeHands(std::shared_ptr<Connection> self) {
     if (done) done = c.TakeCertificate();
     if (done) {
       c.is_secure_ = true;
+      c.login_->Watch(c.tls_->certificate());
       c.StartLoops();
       co_return;
     }
@@ -92,6 +93,7 @@ asio::awaitable<void> Connection::ServeBareToken(std::shared_ptr<Connection> sel
     co_return;
   }
   c.info_.principal.name = c.sasl_->is_unknown() ? c.info_.principal.name : c.sasl_->user();
+  c.login_->Watch(c.sasl_->proof());
   c.LimitFrames();
   c.reader_.set_allows_empty(c.sasl_->expects_bare_token());
   if (c.sasl_->omits_bare_response()) co_return;

@@ -48,11 +48,19 @@ std::shared_ptr<Connection> ConnectionSet::SlowestFrame(std::chrono::millisecond
   return slowest;
 }
 
+void ConnectionSet::CloseRevoked() {
+  for (auto next = open_.begin(); next != open_.end();) {
+    const std::shared_ptr<Connection> connection = (next++)->first;  // a close erases its entry
+    connection->CloseIfRevoked();
+  }
+}
+
 asio::awaitable<void> ConnectionSet::Sweep(ConnectionSet* self,
                                            const ConnectionServices& services) {
   while (!self->closing_) {
     self->sweep_timer_->expires_after(services.limits.sweep_interval);
     co_await self->sweep_timer_->async_wait(asio::as_tuple(asio::use_awaitable));
+    self->CloseRevoked();
     if (!services.request_memory->is_short()) continue;
     // One at a time: what it held may be enough for the rest.
     if (auto slow = self->SlowestFrame(services.limits.frame_read_max)) slow->CloseForMemory();

@@ -20,7 +20,8 @@ namespace gneiss::server {
 // Threads: its loop only, except StartSweeping, which comes before the loop runs.
 class ConnectionSet {
  public:
-  // From now on, when request memory is short, connections that hold it for too long are closed.
+  // From now on it closes connections whose credentials are revoked and, when request memory is
+  // short, those that hold it for too long.
   void StartSweeping(asio::io_context& loop, const ConnectionServices& services);
   // Starts the connection and keeps it until it is closed; `on_closed` runs then. `listener` is the
   // number of the one that it came by.
@@ -33,6 +34,7 @@ class ConnectionSet {
 
  private:
   static asio::awaitable<void> Sweep(ConnectionSet* self, const ConnectionServices& services);
+  void CloseRevoked();
   // The connection that has been reading one frame for the longest time, `at_least`; or null.
   std::shared_ptr<Connection> SlowestFrame(std::chrono::milliseconds at_least) const;
 

@@ -23,6 +23,7 @@
 #include "server/net/proxy_protocol.h"
 #include "server/quota/client_quotas.h"
 #include "server/security/certificate_hosts.h"
+#include "server/security/credential_changes.h"
 
 namespace gneiss::server {
 namespace {
@@ -157,6 +158,7 @@ void Listener::StopAccepting() {
 
 void Listener::Close() {
   stopped_ = true;
+  if (watch_timer_) watch_timer_->cancel();
   error_code ignored;
   for (const std::unique_ptr<Acceptor>& acceptor : acceptors_) acceptor->close(ignored);
 }
@@ -227,6 +229,26 @@ asio::awaitable<void> Listener::RenewSecurity() {
   co_await timer->async_wait(asio::as_tuple(asio::use_awaitable));
 }
 
+void Listener::RereadSecurity() {
+  ++rereads_requested_;
+  asio::post(loops_.front()->loop.context(), [weak = weak_from_this()] {
+    const std::shared_ptr<Listener> self = weak.lock();
+    if (self != nullptr && self->watch_timer_) self->watch_timer_->cancel();
+  });
+}
+
+asio::awaitable<void> Listener::WatchSecurity(std::shared_ptr<Listener> self) {
+  while (!self->stopped_) {
+    self->watch_timer_->expires_after(limits::kCertificateCheckInterval);
+    co_await self->watch_timer_->async_wait(asio::as_tuple(asio::use_awaitable));
+    try {
+      if (!self->stopped_) co_await CheckFiles(self, nullptr);
+    } catch (const std::bad_alloc&) {
+      continue;  // there may be memory again
+    }
+  }
+}
+
 asio::awaitable<void> Listener::CheckFiles(std::shared_ptr<Listener> self,
                                            std::shared_ptr<asio::steady_timer> waiter) {
   auto work = [&self] {
@@ -256,6 +278,7 @@ void Listener::RefreshSecurity() {
   const MutexLock lock(security_mutex_);
   security_ = std::move(renewed);
   rereads_applied_ = requested;
+  CredentialChanges::Note();
 }
 
 ListenerSecurity Listener::security() const {
@@ -340,8 +363,18 @@ void Listener::LetIn(tcp::socket socket, LoopWithConnections& target, const tcp:
     --target.assigned;
     counts.Remove(listener, ip);
   };
+  ListenerSecurity accepted_with = security();
+  accepted_with.latest = [weak = weak_from_this()]() -> std::optional<ListenerSecurity> {
+    const std::shared_ptr<Listener> self = weak.lock();
+    return self == nullptr ? std::nullopt : std::optional(self->security());
+  };
+  if (options_.renew_security && !watch_timer_) {
+    watch_timer_.emplace(loops_.front()->loop.context());
+    Supervise(services_.tasks, watch_timer_->get_executor(), "security watch",
+              WatchSecurity(shared_from_this()));
+  }
   services_.serve({std::move(socket), Describe(peer, local), HostAndPort(ip, peer.port()),
-                   security(), number_, std::move(on_closed)},
+                   std::move(accepted_with), number_, std::move(on_closed)},
                   target);
   ++target.assigned;
 }

@@ -13,6 +13,7 @@
 
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/steady_timer.hpp>
 
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
@@ -101,8 +102,8 @@ class Listener : public std::enable_shared_from_this<Listener> {
   // The same, and closes the sockets. REQUIRES: on the first loop.
   void Close();
 
-  // Settings have changed: they hold from the next connection on.
-  void RereadSecurity() { ++rereads_requested_; }
+  // Settings have changed: they hold from the next connection on, and soon for the open ones.
+  void RereadSecurity();
   // Takes over changed settings and files now. Blocks; from any thread at any time.
   void RefreshSecurity() EXCLUDES(renewal_mutex_, security_mutex_);
   // Of the next connection. From any thread at any time.
@@ -136,6 +137,8 @@ class Listener : public std::enable_shared_from_this<Listener> {
   asio::awaitable<void> AwaitRoom();
   // Takes over what has changed. What cannot be read is passed over, with a line in the log.
   asio::awaitable<void> RenewSecurity();
+  // Renews without new connections, so that the open ones learn of a revocation.
+  static asio::awaitable<void> WatchSecurity(std::shared_ptr<Listener> self);
   static asio::awaitable<void> CheckFiles(std::shared_ptr<Listener> self,
                                           std::shared_ptr<asio::steady_timer> waiter);
   void Welcome(asio::ip::tcp::socket socket, LoopWithConnections& target);
@@ -172,8 +175,9 @@ class Listener : public std::enable_shared_from_this<Listener> {
   Mutex renewal_mutex_;  // held while files are read, so never by a loop
   mutable Mutex security_mutex_;
   ListenerSecurity security_ GUARDED_BY(security_mutex_);
-  TimePoint security_checked_{};          // when its files were last looked at
-  std::weak_ptr<const void> file_check_;  // expired unless one is under way
+  TimePoint security_checked_{};                   // when its files were last looked at
+  std::weak_ptr<const void> file_check_;           // expired unless one is under way
+  std::optional<asio::steady_timer> watch_timer_;  // from the first connection on
 };
 
 }  // namespace gneiss::server

@@ -48,6 +48,7 @@ asio::awaitable<Status> RelayConnection::HandshakeTls() {
     done = co_await StepHandshake(services_.logins, tls, listener_name_, presence);
   }
   if (done) done = CheckCertificate(tls);
+  if (done) login_->Watch(tls.certificate());
   if (!done && done.error().code == Errc::kMalformed) {
     LogFailedAuthentication({listener_name_, session_.client(), "SSL", tls.ClaimedName()},
                             done.error().detail);
@@ -208,6 +209,7 @@ asio::awaitable<Status> RelayConnection::RespondItself() {
     co_await Pause(services_.failed_login_delay);
   } else if (sasl_ != nullptr && !sasl_->is_unknown()) {
     session_.set_user(sasl_->user());
+    login_->Watch(sasl_->proof());
     if (!is_verified_) GNEISS_CO_RETURN_IF_ERROR(co_await UseUpstream(Interlude::kConfirm));
   }
   GNEISS_CO_RETURN_IF_ERROR(co_await Send(std::move(response.frame)));

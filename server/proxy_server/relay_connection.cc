@@ -7,6 +7,7 @@
 #include <boost/asio/post.hpp>
 
 #include "server/base/loops/live_tasks.h"
+#include "server/config/properties.h"
 #include "server/net/complaint_log.h"
 
 namespace gneiss::server::proxy {
@@ -67,6 +68,8 @@ RelayConnection::RelayConnection(AcceptedConnection accepted, NodeListeners& lis
   link_.node = node;
   if (services.faults != nullptr) injection_ = std::make_unique<Injection>();
   client_.Accept(accepted.socket.release(), accepted.security.tls);
+  if (accepted.security.tls != nullptr || accepted.security.sasl != nullptr)
+    login_ = std::make_unique<LoginWatch>(accepted.security);
   if (accepted.security.sasl == nullptr) return;
   sasl_ = std::make_unique<SaslSession>(accepted.security.sasl, services.accounts, Clock::System(),
                                         listener_name_, session_.client());
@@ -80,11 +83,19 @@ auto RelayConnection::Guarded(Step step) {
     if (self->is_closed_) return;
     self->active_at_ = Clock::System().Now();
     try {
-      step();
+      if (!self->CloseIfRevoked()) step();
     } catch (const std::bad_alloc&) {
       self->Close(CloseReason::kMemory);
     }
   };
+}
+
+bool RelayConnection::CloseIfRevoked() {
+  const Status valid = login_ == nullptr ? Status() : login_->Check(Clock::System().WallMs());
+  if (valid) return false;
+  services_.complaints.Closing(session_.client(), listener_name_, valid.error().detail);
+  Close(CloseReason::kUnknownUser);
+  return true;
 }
 
 void RelayConnection::Start() {
@@ -224,17 +235,19 @@ void RelayConnection::WatchIdleTime() {
   if (ending_)
     limit = is_blocked() || (awaits_response && ending_ == CloseReason::kPeer) ? kLastResponseMax
                                                                                : kLingerMax;
-  if (limit.count() < 0) return;
+  if (limit.count() < 0 && login_ == nullptr) return;
+  if (limit.count() < 0) limit = kLongestWait;
   const TimePoint now = Clock::System().Now();
   const bool is_pausing = pause_timer_.expiry() > now;
   const bool is_waiting = is_link_in_use_ || (awaits_response && !requests_.is_held) || is_pausing;
   if (!ending_ && is_waiting && !is_blocked()) active_at_ = now;
   if (now - active_at_ > limit)
     return Close(ending_.value_or(is_blocked() ? CloseReason::kSlowReader : CloseReason::kIdle));
-  idle_timer_.expires_at(
-      std::max<TimePoint>(active_at_ + limit, now + std::chrono::milliseconds(100)));
+  TimePoint next = active_at_ + limit;
+  if (login_ != nullptr) next = std::min<TimePoint>(next, now + services_.limits.sweep_interval);
+  idle_timer_.expires_at(std::max<TimePoint>(next, now + std::chrono::milliseconds(100)));
   idle_timer_.async_wait([self = shared_from_this()](const boost::system::error_code& error) {
-    if (!error && !self->is_closed_) self->WatchIdleTime();
+    if (!error && !self->is_closed_ && !self->CloseIfRevoked()) self->WatchIdleTime();
   });
 }
 

@@ -23,6 +23,7 @@
 #include "server/proxy_server/relay_session.h"
 #include "server/proxy_server/relay_socket.h"
 #include "server/proxy_server/upstream_nodes.h"
+#include "server/security/login_watch.h"
 #include "server/security/sasl_session.h"
 
 namespace gneiss::server::proxy {
@@ -115,6 +116,8 @@ class RelayConnection : public std::enable_shared_from_this<RelayConnection> {
   void WatchForFirstResponse();
   void WatchForDeparture();
   void CloseIfClientHasLeft();
+  // True: the client's credentials are revoked or have expired, and it is closed.
+  bool CloseIfRevoked();
 
   // relay_admission.cc: authentication on both sides, and connecting.
   asio::awaitable<Status> HandshakeTls();
@@ -154,6 +157,7 @@ class RelayConnection : public std::enable_shared_from_this<RelayConnection> {
   RelaySocket upstream_;
   RelaySession session_;
   std::unique_ptr<SaslSession> sasl_;  // if the proxy authenticates the client
+  std::unique_ptr<LoginWatch> login_;  // if it does, or the listener has TLS
   Direction requests_{client_, upstream_, session_.requests()};
   Direction responses_{upstream_, client_, session_.responses()};
 

@@ -6,10 +6,12 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/authentication_log.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/bearer_tokens.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/certificate_hosts.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/client_certificate.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/distinguished_name.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/kerberos_name_rules.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/kerberos_service.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/listener_security.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/login_watch.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/principal_rules.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sasl_exchange.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/sasl_settings.cc
@@ -34,7 +36,7 @@ gneiss_test(security_test
   SOURCES bearer_tokens_test.cc distinguished_name_test.cc first_users_test.cc jaas_config_test.cc
           key_store_test.cc principal_rules_test.cc sasl_exchange_test.cc sasl_session_test.cc
           sasl_settings_test.cc scram_test.cc scram_user_test.cc tls_context_test.cc
-          kerberos_login_test.cc kerberos_name_rules_test.cc
+          kerberos_login_test.cc kerberos_name_rules_test.cc login_watch_test.cc
   DEPS gneiss_server_testing)
 if(NOT GNEISS_SANITIZE STREQUAL "thread")  # readers have no threads
   gneiss_fuzzer(fuzz_sasl

@@ -17,6 +17,7 @@
 #include "protocol/base/base64.h"
 #include "server/base/burst_log.h"
 #include "server/base/text.h"
+#include "server/security/credential_changes.h"
 #include "server/security/hashes.h"
 
 namespace gneiss::server {
@@ -251,8 +252,10 @@ Result<BearerToken> CheckClaims(std::string_view encoded, const TokenRules& rule
   // The session of a token that is accepted thanks to the skew lasts for the rest of that.
   const double ends = *expires - seconds < 1 ? *expires + skew : *expires;
   const double left = std::clamp(ends - seconds, 0.001, kSecondsMax);
+  const double accepted_for = std::min(*expires + skew - seconds, kSecondsMax);
   return BearerToken{.user = user,
-                     .lifetime = std::chrono::milliseconds(static_cast<std::int64_t>(left * 1000))};
+                     .lifetime = std::chrono::milliseconds(static_cast<std::int64_t>(left * 1000)),
+                     .accepted_until = now + static_cast<std::int64_t>(accepted_for * 1000)};
 }
 
 }  // namespace
@@ -270,6 +273,7 @@ Status BearerTokens::Renew(std::string_view keys) {
   auto renewed = std::make_shared<const Keys>(std::move(read));
   const MutexLock lock(mutex_);
   keys_ = std::move(renewed);
+  CredentialChanges::Note();
   return {};
 }
 
@@ -325,8 +329,21 @@ Result<BearerToken> BearerTokens::Check(std::string_view token, TimestampMs now)
            (key->algorithm.empty() || key->algorithm == name) &&
            IsSignedBy(key->key.get(), *algorithm, signed_text, *signature);
   };
-  if (std::ranges::none_of(*keys, has_signed)) return BadToken("no known key has signed it");
-  return CheckClaims(parts[1], rules_, now);
+  const auto signer = std::ranges::find_if(*keys, has_signed);
+  if (signer == keys->end()) return BadToken("no known key has signed it");
+  GNEISS_ASSIGN_OR_RETURN(BearerToken checked, CheckClaims(parts[1], rules_, now));
+  checked.signer = {*signer, (*signer)->key.get()};
+  return checked;
+}
+
+bool BearerTokens::HasSignerOf(const BearerToken& token) const {
+  if (token.signer == nullptr) return rules_.is_unsecured;
+  const MutexLock lock(mutex_);
+  const bool has = std::ranges::any_of(*keys_, [&token](const std::shared_ptr<const Key>& key) {
+    return EVP_PKEY_eq(key->key.get(), token.signer.get()) == 1;
+  });
+  ERR_clear_error();
+  return has;
 }
 
 std::string BearerTokens::ClaimedUser(std::string_view token) const {

@@ -31,7 +31,9 @@ struct TokenRules {
 
 struct BearerToken {
   std::string user;
-  std::chrono::milliseconds lifetime{0};  // that is left
+  std::chrono::milliseconds lifetime{0};     // that is left
+  TimestampMs accepted_until = 0;            // with the clock skew
+  std::shared_ptr<const EVP_PKEY> signer{};  // null: it is unsecured
 };
 
 // BearerTokens checks signed tokens (JWT, RFC 7519) by the public keys of whoever issues them.
@@ -55,6 +57,8 @@ class BearerTokens {
 
   // Errors say what is wrong with the token, for the log.
   Result<BearerToken> Check(std::string_view token, TimestampMs now) const EXCLUDES(mutex_);
+  // Whether the key that signed an accepted token is still among the keys.
+  bool HasSignerOf(const BearerToken& token) const EXCLUDES(mutex_);
   // The user that a token names, unverified: for the log only.
   std::string ClaimedUser(std::string_view token) const;
 

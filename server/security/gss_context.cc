@@ -178,14 +178,16 @@ Result<std::string> GssContext::Initiate(const std::string& target, std::string_
 Result<std::string> GssContext::Accept(std::string_view token) {
   gss_buffer_desc in = GssBufferOf(token), out{};
   gss_name_t peer = GSS_C_NO_NAME;
+  OM_uint32 seconds = 0;
   const auto continues = CallGss(Gss().accept, &context_, credential_, &in, nullptr, &peer, nullptr,
-                                 &out, nullptr, nullptr, nullptr);
+                                 &out, nullptr, &seconds, nullptr);
   const GssName name(peer);
   std::string next = TakeGssBuffer(out);
   GNEISS_RETURN_IF_ERROR(continues);
   if (*continues) return Fail(Errc::kInvalidArgument, "the token is not a Kerberos AP-REQ");
   GNEISS_RETURN_IF_ERROR(CallGss(Gss().display_name, peer, &out, nullptr));
   initiator_ = TakeGssBuffer(out);
+  lifetime_ = std::chrono::seconds(seconds);
   is_established_ = true;
   return next;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <map>
 #include <string>
 #include <string_view>
@@ -38,6 +39,8 @@ class GssContext {
   // For an initiator, this includes that the acceptor is authenticated.
   bool is_established() const { return is_established_; }
   const std::string& initiator() const { return initiator_; }  // known to an acceptor
+  // Likewise: what was left of the initiator's ticket, with the allowed clock skew.
+  std::chrono::seconds lifetime() const { return lifetime_; }
 
   // REQUIRES: is_established().
   Result<std::string> Wrap(std::string_view message) const;
@@ -49,6 +52,7 @@ class GssContext {
   gss_ctx_id_struct* context_ = nullptr;
   bool is_established_ = false;
   std::string initiator_;
+  std::chrono::seconds lifetime_{0};
 };
 
 // Threads: any.

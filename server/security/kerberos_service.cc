@@ -19,6 +19,15 @@ int ReplayCacheDescriptor() {
   return fd;
 }
 
+// The session gets no lifetime: a client would re-authenticate ever faster with the same ticket.
+SaslProof ProofOfTicket(TimestampMs expires) {
+  const auto recheck = [expires](const SaslSettings&, TimestampMs now) -> Result<TimestampMs> {
+    if (now < expires) return expires;
+    return Fail(Errc::kInvalidArgument, "its Kerberos ticket has expired");
+  };
+  return {SaslMechanism::kGssapi, recheck};
+}
+
 }  // namespace
 
 class KerberosService::Exchange final : public SaslExchange {
@@ -48,6 +57,8 @@ class KerberosService::Exchange final : public SaslExchange {
     // Like Kafka, this ignores the authorization id that follows the layer.
     GNEISS_RETURN_IF_ERROR(context_.UnwrapSecurityLayers(token));
     GNEISS_ASSIGN_OR_RETURN(std::string name, service_.rules_.UserOf(context_.initiator()));
+    NoteProof(ProofOfTicket(Clock::System().WallMs() +
+                            std::chrono::milliseconds(context_.lifetime()).count()));
     Succeed(std::move(name));
     return "";
   }

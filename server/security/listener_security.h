@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 
@@ -10,6 +11,10 @@
 #include "server/security/tls_context.h"
 
 namespace gneiss::server {
+
+struct ListenerSecurity;
+// What a listener has now, without reading a file; nothing once it is gone. Threads: any.
+using LatestSecurity = std::function<std::optional<ListenerSecurity>()>;
 
 // How the connections of a listener are protected, and how their clients say who they are.
 struct ListenerSecurity {
@@ -25,6 +30,10 @@ struct ListenerSecurity {
   std::optional<ConfigMap> provisional_trust{};
   bool refuses_clients = false;
   CurrentSaslSettings current_sasl{};  // for re-authentication; may be none
+  LatestSecurity latest{};             // of an accepted connection
+  // Set if the other nodes of a cluster use this listener. It has a user if this node authenticates
+  // to theirs with a password.
+  std::shared_ptr<const SaslLogin> node_login{};
 
   bool NeedsRenewal() const {
     return files->HaveChanged() || (retry_at && Clock::System().Now() >= *retry_at);

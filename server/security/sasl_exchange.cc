@@ -10,6 +10,7 @@
 #include "protocol/base/base64.h"
 #include "server/base/text.h"
 #include "server/config/properties.h"
+#include "server/security/credential_changes.h"
 #include "server/security/hashes.h"
 #include "server/security/kerberos_service.h"
 #include "server/security/scram.h"
@@ -24,6 +25,45 @@ std::unexpected<Error> Refused(std::string text) {
 // Kafka lets nobody act for somebody else.
 std::unexpected<Error> OtherAuthorizationId() {
   return Refused(": Client requested an authorization id that is different from username");
+}
+
+std::unexpected<Error> Revoked(const char* why) { return Fail(Errc::kInvalidArgument, why); }
+
+SaslProof::Recheck RecheckOfPlainUser(std::string user, std::string password) {
+  return [user = std::move(user), password = std::move(password)](
+             const SaslSettings& current, TimestampMs) -> Result<TimestampMs> {
+    const auto known = current.plain_passwords.find(user);
+    if (known != current.plain_passwords.end() && known->second == password) return kNeverExpires;
+    return Revoked("its user was removed, or has a new password");
+  };
+}
+
+SaslProof::Recheck RecheckOfScramUser(const ScramAccounts& accounts, ScramUser user) {
+  return
+      [&accounts, user = std::move(user)](const SaslSettings&, TimestampMs) -> Result<TimestampMs> {
+        if (accounts.users(user.name, user.mechanism) == user.credential) return kNeverExpires;
+        return Revoked("its user was deleted, or has a new password");
+      };
+}
+
+SaslProof::Recheck RecheckOfDelegationToken(const ScramAccounts& accounts, std::string id,
+                                            ScramMechanism mechanism) {
+  return [&accounts, id = std::move(id), mechanism](const SaslSettings&,
+                                                    TimestampMs now) -> Result<TimestampMs> {
+    const std::optional<ScramToken> token = accounts.tokens(id, mechanism);
+    if (token && token->expires > now) return token->expires;
+    return Revoked("its delegation token has expired, or was removed");
+  };
+}
+
+SaslProof::Recheck RecheckOfBearerToken(BearerToken token) {
+  return [token = std::move(token)](const SaslSettings& current,
+                                    TimestampMs now) -> Result<TimestampMs> {
+    if (now >= token.accepted_until) return Revoked("its bearer token has expired");
+    if (current.tokens != nullptr && current.tokens->HasSignerOf(token))
+      return token.accepted_until;
+    return Revoked("the key that signed its bearer token was withdrawn");
+  };
 }
 
 // RFC 4616: authorization id, user and password, with zeros between them.
@@ -43,6 +83,7 @@ class PlainExchange final : public SaslExchange {
     const std::string password = known == passwords_.end() ? "" : known->second;
     if (!EqualsSecretly(password, parts[2])) return Refused(": Invalid username or password");
     if (!parts[0].empty() && parts[0] != user) return OtherAuthorizationId();
+    NoteProof({SaslMechanism::kPlain, RecheckOfPlainUser(user, password), user});
     Succeed(user);
     return "";
   }
@@ -129,7 +170,12 @@ class ScramExchange final : public SaslExchange {
     if (!IsScramProof(mechanism_, credential_, text, final->proof) || !is_known_) {
       return WrongCredentials(name_);
     }
-    if (first_.is_token) NoteToken();
+    if (first_.is_token) {
+      NoteToken();
+      NoteProof({name_, RecheckOfDelegationToken(accounts_, first_.user, mechanism_)});
+    } else if (!is_provisional()) {
+      NoteProof({name_, RecheckOfScramUser(accounts_, {user_, mechanism_, credential_}), user_});
+    }
     Succeed(user_, lifetime_);
     return "v=" + Base64(ScramServerSignature(mechanism_, credential_, text));
   }
@@ -168,6 +214,7 @@ class BearerExchange final : public SaslExchange {
     }
     const std::string_view id = parts[0].size() < 4 ? "" : parts[0].substr(2, parts[0].size() - 3);
     if (!id.empty() && id != "a=" + token->user) return OtherAuthorizationId();
+    NoteProof({SaslMechanism::kOauthBearer, RecheckOfBearerToken(*token)});
     Succeed(token->user, token->lifetime);
     return "";
   }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -12,6 +13,17 @@
 #include "server/security/sasl_settings.h"
 
 namespace gneiss::server {
+
+// What a client has authenticated with.
+struct SaslProof {
+  // When the credential expires, by the listener's current settings. An error says why it is no
+  // longer valid.
+  using Recheck = std::function<Result<TimestampMs>(const SaslSettings& current, TimestampMs now)>;
+
+  SaslMechanism mechanism = SaslMechanism::kPlain;
+  Recheck recheck;
+  std::string password_of{};  // the user, if the credential is a password
+};
 
 // SaslExchange is the broker's side of one login by one mechanism.
 // Threads: one at a time.
@@ -36,6 +48,9 @@ class SaslExchange {
   // For how long what has proved it is valid; 0: for ever.
   std::chrono::milliseconds lifetime() const { return lifetime_; }
 
+  // Null until the exchange has succeeded, and if it is provisional.
+  const std::shared_ptr<const SaslProof>& proof() const { return proof_; }
+
   // For the log: whom the client has claimed to be, and why its bearer token is refused. The client
   // may disconnect upon that refusal, before Answer returns an error.
   const std::string& claimed_user() const { return claimed_user_; }
@@ -52,6 +67,7 @@ class SaslExchange {
     user_ = std::move(user);
     lifetime_ = lifetime;
   }
+  void NoteProof(SaslProof proof) { proof_ = std::make_shared<const SaslProof>(std::move(proof)); }
   void NoteToken() { is_by_token_ = true; }
   void NoteProvisional() { is_provisional_ = true; }
 
@@ -60,6 +76,7 @@ class SaslExchange {
   std::string claimed_user_;
   std::string token_refusal_;
   std::string failure_;
+  std::shared_ptr<const SaslProof> proof_;
   bool is_by_token_ = false;
   bool is_provisional_ = false;
   std::chrono::milliseconds lifetime_{0};

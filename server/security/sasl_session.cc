@@ -115,6 +115,7 @@ SaslSession::Progress SaslSession::Refuse(ErrorCode error, std::string message) 
 SaslSession::Progress SaslSession::Complete(std::string token) {
   if (is_unknown()) LogAuthentication(Attempt());
   user_ = exchange_->user();
+  proof_ = exchange_->proof();
   is_by_token_ = exchange_->is_by_token();
   is_provisional_ = exchange_->is_provisional();
   const std::chrono::milliseconds proven = exchange_->lifetime();

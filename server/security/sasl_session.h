@@ -88,6 +88,8 @@ class SaslSession {
   bool is_by_token() const { return is_by_token_; }
   // The login was checked against ScramAccounts::provisional_users.
   bool is_provisional() const { return is_provisional_; }
+  // Of the last authentication; may be null.
+  const std::shared_ptr<const SaslProof>& proof() const { return proof_; }
 
  private:
   enum class Stage { kNew, kVersionsTold, kTokens, kBareTokens, kReady, kFailed };
@@ -109,6 +111,7 @@ class SaslSession {
   std::optional<SaslMechanism> mechanism_;
   std::unique_ptr<SaslExchange> exchange_;
   std::string user_;
+  std::shared_ptr<const SaslProof> proof_;
   bool is_by_token_ = false;
   bool is_provisional_ = false;
   std::optional<TimePoint> ends_;     // the login

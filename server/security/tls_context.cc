@@ -35,12 +35,18 @@ std::time_t ExpiryOf(const X509* certificate) {
   return ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &time) == 1 ? ::timegm(&time) : 0;
 }
 
+std::time_t ExpiryInTicket(SSL_SESSION* session) {
+  void* data = nullptr;
+  std::size_t bytes = 0;
+  std::time_t expiry = 0;
+  if (SSL_SESSION_get0_ticket_appdata(session, &data, &bytes) == 1 && bytes == sizeof expiry)
+    std::memcpy(&expiry, data, bytes);
+  return expiry;
+}
+
 int PutExpiryIntoTicket(SSL* ssl, void* /*argument*/) {
   if (SSL_session_reused(ssl) == 1) return 1;  // it has that of the first ticket
-  std::time_t expiry = std::numeric_limits<std::time_t>::max();
-  const STACK_OF(X509)* const chain = SSL_get0_verified_chain(ssl);
-  for (int i = 0; i < sk_X509_num(chain); ++i)
-    expiry = std::min(expiry, ExpiryOf(sk_X509_value(chain, i)));
+  const std::time_t expiry = ClientChainExpiry(ssl);
   return SSL_SESSION_set1_ticket_appdata(SSL_get_session(ssl), &expiry, sizeof expiry);
 }
 
@@ -49,12 +55,7 @@ SSL_TICKET_RETURN CheckExpiryOfTicket(SSL* ssl, SSL_SESSION* session, const unsi
                                       void* /*argument*/) {
   if (status != SSL_TICKET_SUCCESS && status != SSL_TICKET_SUCCESS_RENEW)
     return SSL_TICKET_RETURN_IGNORE_RENEW;
-  void* data = nullptr;
-  std::size_t bytes = 0;
-  std::time_t expiry = 0;
-  if (SSL_SESSION_get0_ticket_appdata(session, &data, &bytes) == 1 && bytes == sizeof expiry)
-    std::memcpy(&expiry, data, bytes);
-  if (std::time(nullptr) >= expiry) return SSL_TICKET_RETURN_IGNORE_RENEW;
+  if (std::time(nullptr) >= ExpiryInTicket(session)) return SSL_TICKET_RETURN_IGNORE_RENEW;
   return SSL_version(ssl) >= TLS1_3_VERSION ? SSL_TICKET_RETURN_USE_RENEW : SSL_TICKET_RETURN_USE;
 }
 
@@ -93,6 +94,16 @@ Status ReadClientAuth(const ListenerSettings& settings, SecurityProtocol protoco
 }
 
 }  // namespace
+
+std::time_t ClientChainExpiry(ssl_st* ssl) {
+  if (SSL_session_reused(ssl) == 1 && SSL_get0_peer_certificate(ssl) != nullptr)
+    return ExpiryInTicket(SSL_get_session(ssl));
+  std::time_t expiry = std::numeric_limits<std::time_t>::max();
+  const STACK_OF(X509)* const chain = SSL_get0_verified_chain(ssl);
+  for (int i = 0; i < sk_X509_num(chain); ++i)
+    expiry = std::min(expiry, ExpiryOf(sk_X509_value(chain, i)));
+  return expiry;
+}
 
 bool TlsContext::demands_certificate() const {
   return (SSL_CTX_get_verify_mode(ssl_.get()) & SSL_VERIFY_FAIL_IF_NO_PEER_CERT) != 0;

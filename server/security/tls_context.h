@@ -14,6 +14,7 @@
 #include "server/security/watched_files.h"
 
 struct ssl_ctx_st;
+struct ssl_st;
 
 namespace gneiss::server {
 
@@ -51,5 +52,9 @@ class TlsContext {
   PrincipalRules rules_;
   bool checks_host_ = false;
 };
+
+// When the first certificate of the client's verified chain expires, in seconds since 1970. The
+// largest time if it has presented none.
+std::time_t ClientChainExpiry(ssl_st* ssl);
 
 }  // namespace gneiss::server

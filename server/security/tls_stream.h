@@ -8,6 +8,7 @@
 #include <string>
 
 #include "protocol/base/result.h"
+#include "server/security/client_certificate.h"
 #include "server/security/tls_context.h"
 
 struct ssl_st;
@@ -41,6 +42,8 @@ class TlsStream {
   std::optional<std::string> PeerName() const;
   // The same unverified, for the log: also after a failed handshake. "": it has shown none.
   std::string ClaimedName() const { return PeerName().value_or(rejected_name_); }
+  // REQUIRES: the handshake is done. The result must not outlive the stream.
+  ClientCertificate certificate() const { return {ssl_.get(), context_}; }
 
   // At least one byte, as many as there are. Errors as Handshake has them.
   Result<std::size_t> Read(std::span<std::byte> into);

@@ -4,11 +4,15 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
+#include <variant>
+#include <vector>
 
 #include "server/metadata/metadata_version.h"
 #include "server/security/scram.h"
+#include "server/security/token_logins.h"
 
 namespace gneiss::server {
 namespace {
@@ -64,6 +68,25 @@ Outcome Upsert(const Upsertion& upsertion) {
                                  upsertion.salted_password.text(), upsertion.iterations))};
 }
 
+// A deleted user could otherwise authenticate with a token that it has created before.
+void RemoveTokensOfDeletedUsers(const MetadataImage& image, std::vector<MetadataRecord>& records) {
+  std::set<std::string> owners;
+  for (const MetadataRecord& record : records) {
+    const auto* const removal = std::get_if<protocol::RemoveUserScramCredentialRecord>(&record);
+    if (removal == nullptr) continue;
+    const bool is_256 = removal->mechanism == std::to_underlying(ScramMechanism::kSha256);
+    if (!image.FindScramCredential(removal->name,
+                                   is_256 ? ScramMechanism::kSha512 : ScramMechanism::kSha256))
+      owners.insert(removal->name);
+  }
+  for (const auto& [id, token] : image.delegation_tokens()) {
+    if (!owners.contains(UserOfTokenOwner(token.owner))) continue;
+    protocol::RemoveDelegationTokenRecord removal;
+    removal.token_id = id;
+    records.emplace_back(std::move(removal));
+  }
+}
+
 }  // namespace
 
 Plan<protocol::AlterUserScramCredentialsResponse> PlanAlterScramCredentials(
@@ -94,6 +117,7 @@ Plan<protocol::AlterUserScramCredentialsResponse> PlanAlterScramCredentials(
     if (outcome.record) plan.records.push_back(std::move(*outcome.record));
   }
   if (RefuseTooMany(plan.records, "credentials", plan.response.results)) plan.records.clear();
+  RemoveTokensOfDeletedUsers(image, plan.records);
   return plan;
 }
 

@@ -45,11 +45,12 @@ void HttpDispatcher::Stop() {
   application_threads_.Join();
 }
 
-asio::awaitable<void> HttpDispatcher::Serve(HttpStream& stream, HttpPeer peer) {
+asio::awaitable<void> HttpDispatcher::Serve(HttpStream& stream, HttpPeer peer,
+                                            IsRevoked is_revoked) {
   boost::beast::flat_buffer buffer(limits::kHttpHeaderBytesMax + limits::kHttpBodyBytesMax);
   for (bool keeps_alive = true; keeps_alive;) {
     HttpExchange exchange(stream, buffer, slots_);
-    MaybeResponse response = co_await Respond(exchange, peer);
+    MaybeResponse response = co_await Respond(exchange, peer, is_revoked);
     if (!response) break;
     const HttpSlots::ResponseBytes bytes(slots_, response->body.size(),
                                          response->is_for_application);
@@ -60,10 +61,11 @@ asio::awaitable<void> HttpDispatcher::Serve(HttpStream& stream, HttpPeer peer) {
   }
 }
 
-asio::awaitable<HttpDispatcher::MaybeResponse> HttpDispatcher::Respond(HttpExchange& exchange,
-                                                                       const HttpPeer& peer) {
+asio::awaitable<HttpDispatcher::MaybeResponse> HttpDispatcher::Respond(
+    HttpExchange& exchange, const HttpPeer& peer, const IsRevoked& is_revoked) {
   const HttpExchange::ReadResult header = co_await exchange.ReadHeader();
   if (header != HttpExchange::ReadResult::kOk) co_return ResponseToFailedRead(header);
+  if (is_revoked && is_revoked()) co_return std::nullopt;
   std::optional<HttpRequest> request = exchange.ToRequest(peer, options_.repeated_parameters);
   if (!request) {
     HttpResponse malformed{.status = 400,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <optional>
 
 #include <boost/asio/awaitable.hpp>
@@ -25,8 +26,10 @@ class HttpDispatcher {
         interactive_threads_({"http-console"}, options.interactive_threads),
         application_threads_({"http-app"}, options.application_threads) {}
 
-  // All requests of one connection.
-  asio::awaitable<void> Serve(HttpStream& stream, HttpPeer peer);
+  // Whether the connection's TLS handshake would no longer succeed.
+  using IsRevoked = std::function<bool()>;
+  // All requests of one connection. One that is revoked is closed at its next request.
+  asio::awaitable<void> Serve(HttpStream& stream, HttpPeer peer, IsRevoked is_revoked = {});
 
   // Ends streamed responses and waits for running handlers.
   void Stop();
@@ -35,7 +38,8 @@ class HttpDispatcher {
   using MaybeResponse = std::optional<HttpResponse>;
 
   // None: the client has disconnected.
-  asio::awaitable<MaybeResponse> Respond(HttpExchange& exchange, const HttpPeer& peer);
+  asio::awaitable<MaybeResponse> Respond(HttpExchange& exchange, const HttpPeer& peer,
+                                         const IsRevoked& is_revoked);
   asio::awaitable<HttpResponse> RespondToApplication(HttpRequest& request, const HttpRoute& route);
   asio::awaitable<void> DelayFailedLogin(const HttpRequest& request) const;
   // Sets the request's caller, and returns the denial if there is one. `route` may be null.

@@ -30,6 +30,7 @@
 #include "server/net/http/local_socket.h"
 #include "server/net/listening_sockets.h"
 #include "server/security/authentication_log.h"
+#include "server/security/client_certificate.h"
 #include "server/security/distinguished_name.h"
 
 namespace gneiss::server {
@@ -178,15 +179,15 @@ class HttpServer::Impl {
       HttpStreamOver bytes(stream);
       co_await self->dispatcher_.Serve(bytes, HttpPeerOf(stream));
     } else {
-      co_await ServeTls(self, std::move(stream), *tls);
+      co_await ServeTls(self, std::move(stream), tls);
     }
   }
 
   static asio::awaitable<void> ServeTls(Impl* self, beast::basic_stream<tcp> stream,
-                                        const TlsContext& tls) {
+                                        std::shared_ptr<const TlsContext> tls) {
     HttpPeer peer = HttpPeerOf(stream);
-    ::SSL_CTX_up_ref(tls.ssl());  // the context gives it back
-    asio::ssl::context context(tls.ssl());
+    ::SSL_CTX_up_ref(tls->ssl());  // the context gives it back
+    asio::ssl::context context(tls->ssl());
     TlsSocket encrypted(std::move(stream), context);
     HttpStreamOver bytes(encrypted);
     std::optional<HttpSlots::Wait> handshake(std::in_place, self->slots_, bytes);
@@ -197,8 +198,12 @@ class HttpServer::Impl {
                               error.message());
     }
     if (error) co_return;
-    peer.certificate_user = UserOf(encrypted, tls);
-    co_await self->dispatcher_.Serve(bytes, std::move(peer));
+    peer.certificate_user = UserOf(encrypted, *tls);
+    ClientCertificate certificate(encrypted.native_handle(), tls);
+    HttpDispatcher::IsRevoked is_revoked = [self, &certificate] {
+      return !certificate.Recheck(self->options_.security->tls(), Clock::System().WallMs());
+    };
+    co_await self->dispatcher_.Serve(bytes, std::move(peer), std::move(is_revoked));
   }
 
   const HttpServerOptions options_;
