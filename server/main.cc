@@ -34,7 +34,6 @@
 #include "server/broker/broker_impl.h"
 #include "server/broker/damage_watch.h"
 #include "server/broker/data_at_start.h"
-#include "server/commands/container/host_gateway.h"
 #include "server/commands/flags.h"
 #include "server/commands/flush_command.h"
 #include "server/commands/health_check.h"
@@ -56,6 +55,7 @@
 #include "server/controller_server/join_listener.h"
 #include "server/net/dispatch/api_table_text.h"
 #include "server/proxy_server/proxy_server.h"
+#include "server/startup/start_checks.h"
 
 namespace gneiss::server {
 namespace {
@@ -347,11 +347,6 @@ int Run(BrokerOptions options, std::unique_ptr<ThrowAwayCopy> copy, const Comman
 
 // REQUIRES: as Run.
 int RunProxy(BrokerConfig config, const CommandLine& line) {
-  if (!line.from.empty() || !line.seed.empty() || line.found || line.join || line.standalone) {
-    return Refuse({Errc::kInvalidArgument,
-                   "--proxy stores nothing, so it takes none of --from, --seed, --found, --join "
-                   "and --standalone"});
-  }
   RaiseFileLimit();
   GrowDescriptorTable();
   for (const std::string& warning : UnreadSettingsWarnings(config)) LOG(WARNING) << warning;
@@ -466,35 +461,14 @@ int Main(int argc, char** argv) {
     const Status exported = ExportMetadata(parsed->config, line->snapshot_to, std::cout);
     return exported ? EXIT_SUCCESS : Refuse(exported.error());
   }
-  if (!line->from.empty() && parsed->config.controller) {
-    return Refuse(
-        {Errc::kInvalidArgument,
-         "a throw-away copy must not take a voter's place in the quorum: add --standalone "
-         "to --from"});
-  }
-  if (!line->seed.empty() && (parsed->config.quorum || parsed->config.controller)) {
-    return Refuse({Errc::kInvalidArgument,
-                   "--seed needs a standalone broker, and these settings are those of a cluster"});
-  }
-  if (line->restore && (parsed->config.quorum || parsed->config.controller)) {
-    return Refuse({Errc::kInvalidArgument,
-                   "--restore makes a standalone broker, and these settings are those of a "
-                   "cluster: add --standalone, and name an empty --data_dir"});
-  }
-  if (line->join && !parsed->config.quorum) {
-    return Refuse({Errc::kInvalidArgument,
-                   "--join needs process.roles=broker and controller.quorum.bootstrap.servers in "
-                   "the settings"});
-  }
+  ApplyCommandLine(*line, parsed->config);
+  const std::vector<Error> refusals = RefusalsBeforeStart(parsed->config, *line);
+  for (const Error& refusal : refusals) Refuse(refusal);
+  if (!refusals.empty()) return EXIT_FAILURE;
   for (const std::string& warning : parsed->warnings) LOG(WARNING) << warning;
   // Blocked before the first thread starts, so that only those who wait for them see them.
   const sigset_t signals = StopSignals();
   ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
-  parsed->config.first_scram_users = std::move(line->scram_users);
-  if (!line->first_cluster_id.empty()) parsed->config.first_cluster_id = line->first_cluster_id;
-  if (line->command == CommandLine::Command::kContainer) {
-    parsed->config.host_gateway = HostGateway();
-  }
   if (proxy::IsProxy(parsed->config)) return RunProxy(std::move(parsed->config), *line);
   std::unique_ptr<ThrowAwayCopy> copy;
   if (!line->from.empty()) {

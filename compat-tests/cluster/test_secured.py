@@ -88,6 +88,38 @@ class SecuredCase(unittest.TestCase):
         )
 
 
+class AuthorizerTest(SecuredCase):
+    def test_a_broker_without_the_authorizer_is_refused(self) -> None:
+        self.start_controller("gneiss", {"authorizer.class.name": "", "super.users": ""})
+        first, second = self.cluster.brokers.values()
+        first.start(f"--cluster_id={CLUSTER_ID}")
+        self.assertEqual(first.wait(), 1)
+        self.assertRegex(first.log_tail(), "no authorizer.*gneiss.open.listeners=PLAINTEXT ")
+        second.start(f"--cluster_id={CLUSTER_ID}", "--set=gneiss.open.listeners=PLAINTEXT")
+        self.await_brokers(self.connect(second), 1)
+
+    def test_a_controller_that_has_lost_its_authorizer_stops(self) -> None:
+        self.start_controller("gneiss", {})
+        self.controller.stop()
+        self.controller.start("--set=authorizer.class.name=", "--set=super.users=")
+        self.assertEqual(self.controller.wait(), 1)
+        self.assertIn("has ACLs", self.controller.log_tail())
+
+    def test_a_controller_ends_the_session_of_a_removed_user(self) -> None:
+        self.start_controller("gneiss", {})
+        admin = self.connect(self.controller)
+        removed = WireClient(self.controller.place.address, "test")
+        self.addCleanup(removed.close)
+        removed.call("SaslHandshake", 1, Mechanism="PLAIN")
+        removed.call("SaslAuthenticate", 2, AuthBytes=b"\0broker\0secret")
+        users = JAAS.format("admin").replace(' user_broker="secret"', "")
+        config = {"Name": "listener.name.controller.plain.sasl.jaas.config", "Value": users}
+        resource = {"ResourceType": 4, "ResourceName": str(self.controller.id), "Configs": [config]}
+        admin.call("IncrementalAlterConfigs", 1, Resources=[resource])
+        self.assertRaises(EOFError, removed.read, 1)
+        admin.call("ApiVersions", 0)
+
+
 class SecuredTest(SecuredCase):
     def test_brokers_join_and_survive_a_token_that_is_expired_twice(self) -> None:
         self.start_controller("java", {})

@@ -102,7 +102,8 @@ class RunningClusterTest(ClusterCase):
             listener.security.protocol.map=SASL_SSL:SASL_SSL,VOTERS:SASL_SSL,\\
               PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT
             inter.broker.listener.name=PLAINTEXT
-            controller.listener.names=CONTROLLER,VOTERS""",
+            controller.listener.names=CONTROLLER,VOTERS
+            gneiss.open.listeners=PLAINTEXT,CONTROLLER""",
             ANONYMOUS,
             ANONYMOUS,
         )
@@ -113,7 +114,9 @@ class RunningClusterTest(ClusterCase):
             ANONYMOUS,
             ANONYMOUS,
         )
-        self.roll(f"{listeners}\ncontroller.listener.names=VOTERS", ADMIN, ALICE)
+        self.roll(
+            f"{listeners}\ncontroller.listener.names=VOTERS\ngneiss.open.listeners=", ADMIN, ALICE
+        )
         self.roll(f"{self.secured[end:]}\nallow.everyone.if.no.acl.found=true", ADMIN, ALICE)
         self.gneiss(f"acls {ADMIN} --add --allow-principal User:alice --producer --topic orders")
         self.roll("allow.everyone.if.no.acl.found=false", ADMIN, ALICE)

@@ -6,7 +6,7 @@ import pathlib
 import pty
 import subprocess
 
-from security_case import GNEISS, SecurityCase
+from security_case import AUTHORIZER, GNEISS, SecurityCase
 
 
 def command_line(pid: int) -> str:
@@ -50,8 +50,8 @@ class ExposureTest(SecurityCase):
                 self.assertEqual((self.home / name).stat().st_mode & 0o777, 0o700)
         self.assertEqual({one.stat().st_mode & 0o7 for one in data.iterdir() if one.is_dir()}, {0})
 
-    def start_with_groups(self, *groups: str) -> None:
-        self.start({}, ["PLAINTEXT"])
+    def start_with_groups(self, *groups: str, **settings: str) -> None:
+        self.start(settings, ["PLAINTEXT"])
         client = self.connect()
         client.call("Metadata", 4, Topics=[{"Name": "a"}], AllowAutoTopicCreation=True)
         client.call("FindCoordinator", 3, Key="a")
@@ -71,6 +71,17 @@ class ExposureTest(SecurityCase):
         self.assertGreaterEqual(len(series), 4)
         self.assertEqual(len(series), len(set(series)))
         self.assertNotIn("\x1b", "".join(series))
+
+    def test_a_secured_broker_names_nothing_to_a_caller_without_a_login(self) -> None:
+        secured = AUTHORIZER | {"super.users": "User:ANONYMOUS"}
+        self.start_with_groups('secret",api="', **secured)
+        page = self.metrics()
+        self.assertNotRegex(page, 'secret|topic="|client_id="')
+        self.assertRegex(page, r"(?m)^gneiss_metrics_hidden_series [1-9]")
+        self.assertRegex(page, r'_bucket\{api="Metadata",le=')
+        opened = {"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,HTTP:PLAINTEXT"}
+        self.start_with_groups("secret", **secured | opened)
+        self.assertIn('group="secret"', self.metrics())
 
     def test_a_group_id_writes_no_escape_codes_to_a_terminal(self) -> None:
         self.start_with_groups("a\n\x1b[2J")

@@ -6,6 +6,7 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
+#include "server/admin/metrics/anonymous_metrics.h"
 #include "server/admin/metrics/metric_families.h"
 #include "server/net/http/http_json.h"
 
@@ -27,16 +28,19 @@ int HttpStatusOf(Errc code) {
   }
 }
 
-HttpResponse MetricsPage(const PageSources& sources, const HttpRequest&) {
-  return {.body = sources.metrics(), .content_type = kMetricsContentType};
+HttpResponse MetricsPage(const PageSources& sources, const HttpRequest& request) {
+  std::string page = sources.metrics();
+  if (sources.has_topics && !request.caller.sees_names()) page = WithoutNamedSeries(page);
+  return {.body = std::move(page), .content_type = kMetricsContentType};
 }
 
 HttpResponse LivenessPage(const HttpRequest&) { return {.body = "ok\n"}; }
 
-// Orchestrators get the first line without credentials. The reasons name stores.
+// Orchestrators get the first line without credentials. The reasons name stores and partitions.
 HttpResponse ReadinessPage(const PageSources& sources, const HttpRequest& request) {
   Readiness readiness = sources.readiness();
-  if (!request.caller.may({.operation = AclOperation::kDescribe})) {
+  if (!request.caller.may({.operation = AclOperation::kDescribe}) ||
+      (sources.has_topics && !request.caller.sees_names())) {
     readiness.text.resize(readiness.text.find('\n') + 1);
   }
   return {.status = readiness.ready ? 200 : 503, .body = std::move(readiness.text)};

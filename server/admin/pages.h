@@ -19,6 +19,7 @@ struct PageSources {
   std::function<Result<engine::SnapshotReport>(const std::filesystem::path& to)> snapshot;
   std::function<Status()> flush = nullptr;  // for POST /flush, which only the control socket has
   std::function<Result<std::string>(const HttpParameters&)> set_aside = nullptr;  // likewise
+  bool has_topics = true;  // false: no page names anything that clients have created
 };
 
 // The routes of --http_address and of the control socket: metrics, health, snapshot and flush.

@@ -4,6 +4,8 @@
 #include <charconv>
 #include <cstddef>
 
+#include "server/base/text.h"
+
 namespace gneiss::server {
 
 asio::ip::address Unmapped(const asio::ip::address& address) {
@@ -25,6 +27,12 @@ std::string JavaAddress(const asio::ip::address& address) {
     text.append(group, end);
   }
   return text;
+}
+
+bool IsLoopbackHost(const std::string& host) {
+  boost::system::error_code error;
+  const auto address = boost::asio::ip::make_address(host, error);
+  return error ? EqualsIgnoringCase(host, "localhost") : Unmapped(address).is_loopback();
 }
 
 std::optional<std::string> PlainAddress(const std::string& text) {

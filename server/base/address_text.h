@@ -21,6 +21,9 @@ asio::ip::address Unmapped(const asio::ip::address& address);
 // "/127.0.0.1" or "/0:0:0:0:0:0:0:1".
 std::string JavaAddress(const asio::ip::address& address);
 
+// "localhost", or a loopback address without brackets.
+bool IsLoopbackHost(const std::string& host);
+
 // An address in any form, as a connection's would be written; nothing when it is none.
 std::optional<std::string> PlainAddress(const std::string& text);
 

@@ -48,7 +48,8 @@ HttpSecurity::Parts AdminServer::SecurityParts() const {
           .image = parts_.image,
           .clock = Clock::System(),
           .fetch_tokens = parts_.security.Fetcher(),
-          .listeners_authenticate = [this] { return ListenersAuthenticate(); }};
+          .listeners_authenticate = [this] { return ListenersAuthenticate(); },
+          .lends_credentials = parts_.lends_credentials};
 }
 
 Status AdminServer::StartRegistry(SchemaRegistry& schemas) {

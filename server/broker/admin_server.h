@@ -39,6 +39,7 @@ class AdminServer {
     std::function<MetadataImagePtr()> image;  // gives null until the metadata is loaded
     std::string address;                      // host:port; empty: no HTTP over TCP
     Broker* broker = nullptr;                 // for the console; null on a controller
+    std::function<bool()> lends_credentials = [] { return false; };  // to upstream, for clients
     // Adds routes that are as restricted as the console, in its place.
     std::function<void(RouteTable&, const ConsoleGuard&)> add_guarded_routes{};
     bool upstream_authenticates = false;  // the clients of a proxy

@@ -2,6 +2,7 @@
 #include "server/broker/bootstrap_access.h"
 
 #include "server/config/listener_settings.h"
+#include "server/config/open_listeners.h"
 
 namespace gneiss::server {
 
@@ -21,6 +22,11 @@ Status CheckBootstrapAccess(const BrokerConfig& config, const ConfigMap& setting
                 "no user may create them; add one to super.users, as User:NAME");
   }
   return {};
+}
+
+Status CheckAclsAreEnforced(const BrokerConfig& config, const MetadataImage& image) {
+  if (image.acls().size() == 0 || !SkipsAcls(config) || !HasLogin(config)) return {};
+  return MissingAuthorizer(config, "the metadata has ACLs");
 }
 
 }  // namespace gneiss::server

@@ -13,4 +13,7 @@ namespace gneiss::server {
 Status CheckBootstrapAccess(const BrokerConfig& config, const ConfigMap& settings,
                             const MetadataImage& image);
 
+// Refuses a node that has a login, and would ignore the stored ACLs.
+Status CheckAclsAreEnforced(const BrokerConfig& config, const MetadataImage& image);
+
 }  // namespace gneiss::server

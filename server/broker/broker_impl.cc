@@ -42,6 +42,7 @@
 #include "server/config/effective_config.h"
 #include "server/config/listener_config.h"
 #include "server/config/log_dirs.h"
+#include "server/config/open_listeners.h"
 #include "server/config/replication_limits.h"
 #include "server/config/tiering_rules.h"
 #include "server/coordinator/runtime/state_memory.h"
@@ -96,6 +97,7 @@ Result<std::unique_ptr<BrokerImpl>> BrokerImpl::Start(BrokerOptions options) {
   GNEISS_ASSIGN_OR_RETURN(auto seeder, PrepareSeed(options.seed, options.config, found));
   std::unique_ptr<BrokerImpl> broker(new BrokerImpl(std::move(options), std::move(found)));
   broker->seeder_ = std::move(seeder);
+  broker->lends_credentials_ = upstream_config && upstream_config->has_credentials;
   // The ports first: a second broker is refused before it touches the data. Unless there is some,
   // which may name other listeners: those that were set while a broker ran on it.
   const auto bound =
@@ -167,7 +169,8 @@ BrokerImpl::BrokerImpl(BrokerOptions options, engine::FoundData found_data)
               .listeners = [this] { return listeners_.open(); },
               .image = [this] { return data_is_open_ ? metadata_->image() : nullptr; },
               .address = std::move(options.http_address),
-              .broker = this}) {}
+              .broker = this,
+              .lends_credentials = [this] { return lends_credentials_; }}) {}
 
 BrokerImpl::~BrokerImpl() {
   if (const Status stopped = Stop(); !stopped) LOG(ERROR) << stopped.error().detail;
@@ -180,12 +183,21 @@ Status BrokerImpl::CheckSecurity(const std::vector<ListenerConfig>& listeners,
     GNEISS_RETURN_IF_ERROR(ReadListenerSecurity(listener, settings, security_.Fetcher()));
     GNEISS_RETURN_IF_ERROR(security_.CheckBrokersCanConnect(listener, settings));
   }
+  GNEISS_RETURN_IF_ERROR(CheckListenersAreClosed(listeners, settings));
   if (config_.quorum) {  // outgoing connections
     BrokerConfig changed = config_;
     changed.static_values = settings;
     GNEISS_RETURN_IF_ERROR(ClusterNode::ToControllers(changed));
   }
   return admin_.CheckSecurity(settings);
+}
+
+Status BrokerImpl::CheckListenersAreClosed(std::vector<ListenerConfig> listeners,
+                                           ConfigMap settings) const {
+  BrokerConfig in_force = config_;
+  in_force.listeners = std::move(listeners);
+  in_force.static_values = std::move(settings);
+  return CheckOpenListeners(in_force, UpstreamCredentials{lends_credentials_});
 }
 
 Status BrokerImpl::ApplyJoinMode() {
@@ -222,6 +234,10 @@ Status BrokerImpl::OpenData() {
   if (seeder_ == nullptr)
     GNEISS_RETURN_IF_ERROR(seed::SeedMarker::CheckAbsent(AllDataDirectories(config_)));
   GNEISS_RETURN_IF_ERROR(config_.quorum ? JoinOthers(clean_epoch) : OpenOwnMetadata());
+  const MetadataImagePtr image = metadata_->image();
+  const BrokerConfig in_force = ResolveBrokerConfig(config_, *image);
+  GNEISS_RETURN_IF_ERROR(CheckListenersAreClosed(in_force.listeners, security_.SettingsIn(*image)));
+  GNEISS_RETURN_IF_ERROR(CheckAclsAreEnforced(in_force, *image));
   FollowDynamicConfig();
   WarnOfClusterConfigs(config_, MetadataImage(), *metadata_->image());
   metadata_->Subscribe([this](const MetadataImage& before, const MetadataImage& after) {
@@ -499,12 +515,6 @@ void BrokerImpl::PrepareLinkedTopics() {
 
 void BrokerImpl::OpenUpstream(UpstreamConfig config) {
   producer_ids_->UseRandomIds();
-  for (const auto& listener : listeners()) {
-    LOG_IF(WARNING, config.has_credentials && listener->IsOpenToAnyone())
-        << "upstream: unauthenticated clients on other machines can use this broker's upstream "
-           "credentials; require authentication or bind to loopback listener="
-        << listener->Uri();
-  }
   const bool has_users = std::ranges::any_of(
       listeners(), [](const auto& one) { return one->security().demands_login(); });
   const bool allows_all = !config_.authorizer.enabled || config_.authorizer.allow_without_acl;

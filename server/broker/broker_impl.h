@@ -139,6 +139,7 @@ class BrokerImpl final : public Broker {
   BrokerImpl(BrokerOptions options, engine::FoundData found_data);
 
   Status OpenData();
+  Status CheckListenersAreClosed(std::vector<ListenerConfig> listeners, ConfigMap settings) const;
   Status ApplyJoinMode();
   // Those that other nodes of a cluster are told of: one at least.
   Result<std::vector<ListenerConfig>> OpenListeners() const;
@@ -178,6 +179,7 @@ class BrokerImpl final : public Broker {
   const MemoryPlan memory_plan_;
   const engine::FoundData found_data_;
   const ColocatedController* const colocated_;  // null unless this is a combined node
+  bool lends_credentials_ = false;              // it authenticates to upstream for its clients
   const bool listeners_are_final_;
   const JoinMode join_mode_;
   const std::optional<remote::RestoreOptions> restore_;

@@ -55,6 +55,7 @@ std::optional<BrokerConfig> SoleVoterConfig(ConfigMap properties, const BrokerCo
   // Without the given cluster id: that of the data stays, as for the standalone broker.
   parsed->config.first_scram_users = standalone.first_scram_users;
   parsed->config.host_gateway = standalone.host_gateway;
+  parsed->config.has_private_network = standalone.has_private_network;
   return std::move(parsed->config);
 }
 

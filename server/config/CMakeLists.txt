@@ -17,6 +17,7 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/listener_config.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/log_dirs.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/log_levels.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/open_listeners.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/per_ip_overrides.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/quorum_config.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/replication_limits.cc

@@ -177,6 +177,8 @@ struct BrokerConfig {
   // Of a container: the address that connections have which come by a published port of the machine
   // around it. Without advertised.listeners such clients are told localhost. Empty: nobody is.
   std::string host_gateway;
+  // It runs in a container outside Kubernetes, where other machines reach only published ports.
+  bool has_private_network = false;
 
   // Every property that was given, as text, for DescribeConfigs (source: static file).
   ConfigMap static_values;

@@ -292,7 +292,8 @@ ConfigKey BrokerKeyOf(std::string_view name) {
   if (name == kSkipLostRecordsKey)
     return {.name = name, .type = ConfigType::kBoolean, .dynamic = false};
   if (name == kLogFormatKey.name) return kLogFormatKey;
-  if (name == kProxyProtocolListenersKey || name == kProxyProtocolTrustedKey)
+  if (name == kProxyProtocolListenersKey || name == kProxyProtocolTrustedKey ||
+      name == kOpenListenersKey)
     return {.name = name, .type = ConfigType::kList, .dynamic = false};
   if (name == kCoordinatorMemoryKey) {
     return {.name = name, .type = ConfigType::kLong, .allowed = "1048576..", .dynamic = false};

@@ -49,6 +49,7 @@ std::span<const ConfigKey> TopicKeys();
 std::span<const ConfigKey> BrokerKeys();
 // The settings that are ours. Like some of Kafka's they are described only when they are set.
 inline constexpr const char* kMemoryMaxBytes = "gneiss.memory.max.bytes";
+inline constexpr const char* kOpenListenersKey = "gneiss.open.listeners";
 inline constexpr const char* kInitialControllersKey = "gneiss.initial.controllers";
 inline constexpr const char* kBootstrapFeaturesKey = "gneiss.bootstrap.features";
 // A property of Java's that names a file with the users of PLAIN, which people give in KAFKA_OPTS.

@@ -21,10 +21,10 @@ bool IsReadByProxy(std::string_view name, const Properties& properties) {
                            "sasl.oauthbearer.token.", "sasl.oauthbearer.client.", "ssl.allow.",
                            "socket.connection.setup."}))
     return false;
-  return StartsWithAny(name,
-                       {"upstream.", "listener", "advertised.listeners", "ssl.", "sasl.", "socket.",
-                        "max.connection", "connection", "config.providers", "java.security.",
-                        "gneiss.log.format", "gneiss.proxy.protocol.", "num.network.threads"});
+  return StartsWithAny(name, {"upstream.", "listener", "advertised.listeners", "ssl.", "sasl.",
+                              "socket.", "max.connection", "connection", "config.providers",
+                              "java.security.", "gneiss.log.format", "gneiss.open.listeners",
+                              "gneiss.proxy.protocol.", "num.network.threads"});
 }
 
 // A controller validates the configs of topics and groups against the brokers' defaults and limits.

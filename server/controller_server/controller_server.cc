@@ -13,6 +13,7 @@
 #include "server/admin/metrics/process_metrics.h"
 #include "server/admin/metrics/queue_metrics.h"
 #include "server/admin/metrics/request_metrics.h"
+#include "server/broker/bootstrap_access.h"
 #include "server/broker/part_options.h"
 #include "server/cluster/controller/features.h"
 #include "server/cluster/migration/broker_log.h"
@@ -176,7 +177,7 @@ Status ControllerServer::OpenQuorum(RaftService::FailureHandler on_failure) {
   GNEISS_ASSIGN_OR_RETURN(peers.secure, ReadPeerSecurity(ControllerListenerOf(config_), settings));
   raft_ = std::make_unique<RaftService>(RaftOptionsOf(config_, directory_),
                                         engine::MakeQuorumStore(QuorumDirectoryOf(config_)), peers,
-                                        std::move(on_failure));
+                                        on_failure);
   controller_ = std::make_unique<QuorumController>(
       config_, *raft_,
       QuorumController::Options{.advertised_listeners = config_.controller->advertised_listeners,
@@ -187,6 +188,13 @@ Status ControllerServer::OpenQuorum(RaftService::FailureHandler on_failure) {
     if (!HasBootstrapRecords(after)) has_loaded_metadata_ = false;  // the store was set aside
     if (ChangesBrokerConfigs(before, after)) listeners_.RereadSecurity();
   });
+  // Until the log is loaded, it may show ACLs that were deleted since.
+  controller_->Subscribe(
+      [this, on_failure](const MetadataImage&, const MetadataImage& after) mutable {
+        const Status enforced = CheckAclsAreEnforced(config_, after);
+        if (!enforced && on_failure && HasLoadedMetadata())
+          std::exchange(on_failure, nullptr)(enforced.error());
+      });
   return controller_->Start();
 }
 
@@ -286,7 +294,8 @@ PageSources ControllerServer::Sources() {
   return {.metrics = [this] { return MetricsText(); },
           .readiness = [this] { return CheckReadiness(); },
           .snapshot = refuse,
-          .flush = refuse};
+          .flush = refuse,
+          .has_topics = false};
 }
 
 void ControllerServer::AwaitControlledShutdowns() const {

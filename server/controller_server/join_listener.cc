@@ -11,6 +11,7 @@
 #include "server/broker/part_options.h"
 #include "server/cluster/raft/quorum_probe.h"
 #include "server/cluster/raft/raft_library.h"
+#include "server/config/open_listeners.h"
 #include "server/controller_server/join_apis.h"
 
 namespace gneiss::server {
@@ -50,13 +51,15 @@ bool ReopenJoinPorts(ListenerSet* listeners, const BrokerConfig* config) {
 
 Result<std::unique_ptr<JoinListener>> JoinListener::Start(BrokerConfig config, BrokerImpl& broker,
                                                           std::function<void()> on_join) {
+  GNEISS_RETURN_IF_ERROR(CheckOpenListeners(config, UpstreamCredentials::kNone));
   std::unique_ptr<JoinListener> self(
       new JoinListener(std::move(config), broker, std::move(on_join)));
   const std::vector<ListenerConfig>& wanted = self->config_.controller->listeners;
   for (const ListenerConfig& one : wanted) self->offers_.try_emplace(one.name, one.port);
   GNEISS_ASSIGN_OR_RETURN(const auto bound,
                           self->listeners_.Bind(wanted, self->config_.static_values));
-  if (std::ranges::any_of(bound, &Listener::IsOpenToAnyone) &&
+  if (!OpenControllerListeners(self->config_).empty() &&
+      std::ranges::any_of(bound, &Listener::IsOpenToAnyone) &&
       std::ranges::none_of(broker.listeners(), &Listener::IsOpenToAnyone)) {
     return Fail(Errc::kInvalidArgument,
                 "the controller listener would be the only one that admits other machines without "

@@ -8,6 +8,7 @@
 
 #include "protocol/base/text.h"
 #include "server/base/text.h"
+#include "server/config/open_listeners.h"
 #include "server/config/properties.h"
 #include "server/net/client/client_properties.h"
 
@@ -99,7 +100,28 @@ Status ReadAuthentication(ConfigMap& settings, ProxyConfig& config) {
   return {};
 }
 
+Status CheckProxyListeners(BrokerConfig settings, const ProxyConfig& config) {
+  const std::vector<ListenerConfig> configured = std::exchange(settings.listeners, {});
+  for (const ListenerConfig& listener : configured) {
+    const ListenerConfig served = AsServed(listener, config);
+    if (!PassesSasl(listener, config) || DemandsLogin(served, settings.static_values))
+      settings.listeners.push_back(served);
+  }
+  return CheckOpenListeners(settings, UpstreamCredentials{config.upstream.has_credentials});
+}
+
 }  // namespace
+
+bool PassesSasl(const ListenerConfig& listener, const ProxyConfig& config) {
+  return UsesSasl(listener.protocol) && !config.has_own_users;
+}
+
+ListenerConfig AsServed(ListenerConfig listener, const ProxyConfig& config) {
+  if (PassesSasl(listener, config))
+    listener.protocol =
+        UsesTls(listener.protocol) ? SecurityProtocol::kSsl : SecurityProtocol::kPlaintext;
+  return listener;
+}
 
 std::optional<BrokerId> SniPattern::NodeOf(std::string_view host) const {
   if (host.size() <= before.size() + after.size()) return std::nullopt;
@@ -135,6 +157,7 @@ Result<ProxyConfig> ReadProxyConfig(const BrokerConfig& config) {
   read.faults_file = properties.Text(kFaultsFileKey, "");
   if (!read.injects_faults && !read.faults_file.empty())
     return WrongSetting(kFaultsFileKey, read.faults_file, "it needs the flag --faults");
+  GNEISS_RETURN_IF_ERROR(CheckProxyListeners(config, read));
   return read;
 }
 

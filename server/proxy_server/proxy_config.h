@@ -53,6 +53,12 @@ struct ProxyConfig {
 
 bool IsProxy(const BrokerConfig& config);
 
+// Whether upstream authenticates the listener's clients with SASL.
+bool PassesSasl(const ListenerConfig& listener, const ProxyConfig& config);
+// The proxy's own part of the listener. If it passes SASL through, that is only the transport, so
+// ssl.client.auth applies without the listener's prefix too.
+ListenerConfig AsServed(ListenerConfig listener, const ProxyConfig& config);
+
 // An error names the setting. Settings that a proxy would not enforce are errors too.
 Result<ProxyConfig> ReadProxyConfig(const BrokerConfig& config);
 

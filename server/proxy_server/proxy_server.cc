@@ -166,11 +166,8 @@ Status ProxyServer::EnableFaults() {
 }
 
 Status ProxyServer::Open(ListenerConfig listen) {
-  const bool passes_sasl = UsesSasl(listen.protocol) && !config_.has_own_users;
-  // Only the transport is ours then, so ssl.client.auth applies without the listener's prefix too.
-  if (passes_sasl)
-    listen.protocol =
-        UsesTls(listen.protocol) ? SecurityProtocol::kSsl : SecurityProtocol::kPlaintext;
+  const bool passes_sasl = PassesSasl(listen, config_);
+  listen = AsServed(std::move(listen), config_);
   if (listen.protocol == SecurityProtocol::kSaslSsl)
     WarnOfIgnoredClientAuth(ListenerSettings(settings_.static_values, listen.name));
   GNEISS_ASSIGN_OR_RETURN(ListenerOptions options,
@@ -233,7 +230,8 @@ PageSources ProxyServer::Sources() {
   return {.metrics = [this] { return MetricsText(); },
           .readiness = readiness,
           .snapshot = refuse,
-          .flush = refuse};
+          .flush = refuse,
+          .has_topics = false};
 }
 
 std::string ProxyServer::MetricsText() const {

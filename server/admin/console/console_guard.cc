@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "server/base/address_text.h"
 #include "server/net/http/http_json.h"
 #include "server/net/http/http_permission.h"
 

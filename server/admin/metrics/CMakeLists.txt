@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 target_sources(gneiss_server_cold PRIVATE
+  ${CMAKE_CURRENT_SOURCE_DIR}/anonymous_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/broker_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/cluster_metrics.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_lag.cc

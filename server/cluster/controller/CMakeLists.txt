@@ -2,6 +2,7 @@
 target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/acls_plan.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/alter_configs_plan.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/broker_protections.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/client_quotas_plan.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/controller.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/create_partitions_plan.cc
@@ -36,8 +37,8 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/update_features_plan.cc)
 
 gneiss_test(metadata_test
-  SOURCES alter_configs_plan_test.cc client_quotas_plan_test.cc deleted_names_test.cc
-          join_state_test.cc leader_epoch_test.cc local_controller_test.cc
+  SOURCES alter_configs_plan_test.cc broker_protections_test.cc client_quotas_plan_test.cc
+          deleted_names_test.cc join_state_test.cc leader_epoch_test.cc local_controller_test.cc
           metadata_snapshots_test.cc producer_id_allocator_test.cc topic_name_test.cc
           topic_plans_test.cc
   DEPS gneiss_server)

@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 #include <vector>
+#include "server/cluster/controller/broker_protections.h"
 #include "server/metadata/metadata_version.h"
 
 namespace gneiss::server {
@@ -122,12 +123,17 @@ Plan<protocol::CreateAclsResponse> PlanCreateAcls(const MetadataImage& image,
                                                   std::int16_t metadata_version) {
   Plan<protocol::CreateAclsResponse> plan;
   std::set<std::pair<AclResource, AclRule>> fresh;
+  const std::optional<BrokerId> skipping = FindBrokerThatSkipsAcls(image);
   for (const Creation& creation : request.creations) {
     auto& result = plan.response.results.emplace_back();
     const AclResource resource = ResourceOf(creation);
     const AclRule rule = RuleOf(creation);
     if (std::optional<std::string> fault = FaultOf(resource, rule)) {
       Refuse(result, {ErrorCode::kInvalidRequest, std::move(*fault)});
+    } else if (skipping) {
+      Refuse(result, {ErrorCode::kSecurityDisabled,
+                      "Broker " + std::to_string(skipping->value()) +
+                          " has no authorizer.class.name, and would not enforce this ACL."});
     } else if (rule.host.contains('/') && metadata_version < kCidrAclsSince) {
       Refuse(result, NeedsMetadataVersion("A host in CIDR notation", kCidrAclsSince));
     } else if (!image.acls().Contains(resource, rule) && fresh.emplace(resource, rule).second) {

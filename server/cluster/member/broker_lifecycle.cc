@@ -38,6 +38,8 @@ bool MayPass(ErrorCode code) {
     case ErrorCode::kInvalidRegistration:
     case ErrorCode::kInvalidRequest:
     case ErrorCode::kClusterAuthorizationFailed:
+    case ErrorCode::kSecurityDisabled:
+    case ErrorCode::kPolicyViolation:
       return false;
     default:
       return true;
@@ -90,6 +92,7 @@ Status BrokerLifecycle::Register(LastRun last_run) {
       continue;
     }
     if (!MayPass(code) || Clock::System().Now() + kRegistrationPause >= deadline) {
+      refusal_ = code;
       return Fail(Errc::kInvalidArgument, WhyRefused(code));
     }
     if (!std::exchange(waits, true)) {

@@ -52,6 +52,7 @@ class BrokerLifecycle {
   // Errors are sentences for an operator.
   enum class LastRun : std::uint8_t { kMayLive, kHasDied };
   Status Register(LastRun last_run = LastRun::kMayLive) EXCLUDES(mutex_);
+  protocol::ErrorCode refusal() const { return refusal_; }  // with which Register has failed
   void Start();  // heartbeats begin; the broker stays fenced
 
   // Asks to serve, or not to.
@@ -102,6 +103,7 @@ class BrokerLifecycle {
   bool is_heard_ GUARDED_BY(mutex_) = true;     // by a controller, as far as we know
   bool is_refused_ GUARDED_BY(mutex_) = false;  // the latest heartbeat that failed
   TimePoint next_heartbeat_ GUARDED_BY(mutex_);
+  protocol::ErrorCode refusal_ = protocol::ErrorCode::kNone;
   std::string stale_epoch_cause_;  // as last logged by `worker_`
   Worker worker_{"heartbeats"};
 };

@@ -8,6 +8,7 @@
 
 #include <set>
 #include "engine/api/membership.h"
+#include "server/cluster/controller/broker_protections.h"
 #include "server/cluster/controller/node_properties.h"
 #include "server/cluster/member/last_run.h"
 #include "server/cluster/member/node_identity.h"
@@ -217,7 +218,10 @@ Status ClusterMember::Register() {
   request.previous_broker_epoch = parts_.clean_epoch.value_or(-1);
   lifecycle_ = std::make_unique<BrokerLifecycle>(quorum_, parts_.peers, config_, std::move(request),
                                                  [this] { return ReportForHeartbeat(); });
-  GNEISS_RETURN_IF_ERROR(lifecycle_->Register(FindLastRun()));
+  if (const Status registered = lifecycle_->Register(FindLastRun()); !registered) {
+    return std::unexpected(ExplainProtectionRefusal(parts_.config, lifecycle_->refusal())
+                               .value_or(registered.error()));
+  }
   lifecycle_->Start();
   RecordRun(parts_.log, parts_.config, incarnation);
   return {};

@@ -16,6 +16,7 @@
 #include "server/cluster/controller/node_properties.h"
 #include "server/cluster/controller/retention_plan.h"
 #include "server/config/effective_config.h"
+#include "server/config/open_listeners.h"
 #include "server/config/protective_settings.h"
 #include "server/metadata/broker_address.h"
 
@@ -42,6 +43,7 @@ ConfigMap ParseStoredSettings(std::string_view text) {
 struct Survey {
   bool has_kafka = false;
   bool has_response = false;
+  bool has_authorizer = false;
   std::string error = "none of them is running";
 };
 
@@ -58,10 +60,7 @@ Survey AskKafkaBrokers(const BrokerConfig& config, const MetadataImage& image,
       survey.error = "broker " + std::to_string(id.value()) + ": " + settings.error().detail;
       continue;
     }
-    LOG_IF(WARNING,
-           !survey.has_response && !config.authorizer.enabled && !(*settings)[kAuthorizer].empty())
-        << "cluster: broker " << id << " has an authorizer and this one has none, so clients here "
-        << "bypass the ACLs: set " << kAuthorizer;
+    if (!(*settings)[kAuthorizer].empty()) survey.has_authorizer = true;
     survey.has_response = true;
     AddRetentionMs(*settings);
     KeepMostProtective(*settings, best);
@@ -110,6 +109,8 @@ Status AdoptPeerSettings(const BrokerConfig& config, const MetadataImage& image,
     }
   }
   const Survey survey = AskKafkaBrokers(config, image, describe, best);
+  if (survey.has_authorizer && SkipsAcls(config))
+    return MissingAuthorizer(config, "the cluster's Kafka brokers have an authorizer");
   const bool is_unknown = !survey.has_response && (stored == kUnknownSettings ||
                                                    (stored == kNewBroker && survey.has_kafka));
   const std::string next =

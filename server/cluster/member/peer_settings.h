@@ -22,7 +22,8 @@ DescribePeer DescribeOverNetwork(const BrokerConfig& config, PeerOptions options
 Status ExpectPeerSettings(engine::MetadataLog& log);
 
 // Sets config.adopted. If no Kafka broker responds after ExpectPeerSettings, it has no retention
-// by time until one does at a later start. Errors: those of the log. Blocks.
+// by time until one does at a later start. Errors: those of the log, and that they have an
+// authorizer which this broker lacks. Blocks.
 Status AdoptPeerSettings(const BrokerConfig& config, const MetadataImage& image,
                          engine::MetadataLog& log, const DescribePeer& describe);
 

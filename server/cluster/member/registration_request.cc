@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "server/cluster/controller/broker_protections.h"
 #include "server/cluster/controller/features.h"
 #include "server/cluster/controller/retention_plan.h"
 #include "server/cluster/controller/tiering_plan.h"
@@ -36,6 +37,9 @@ protocol::BrokerRegistrationRequest DescribeSelf(const BrokerConfig& config,
   request.features.push_back({std::string(replication.name), replication.min, replication.max});
   for (std::string& name : RetentionFeatures(config))
     request.features.push_back({std::move(name), 0, 1});
+  for (const Feature& feature : ProtectionFeatures(config)) {
+    request.features.push_back({std::string(feature.name), feature.min, feature.max});
+  }
   if (HasTieredStorage(config))
     request.features.push_back({std::string(kTieredStorageFeature), 0, kTieredStorageLevel});
   return request;

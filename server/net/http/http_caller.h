@@ -36,6 +36,8 @@ struct HttpCaller {
 
   Authentication authentication = Authentication::kMissing;
   std::string user{};  // with kSucceeded
+  // False: it may monitor, but must not learn the names of topics, groups and clients. May block.
+  std::function<bool()> sees_names = [] { return true; };
   // May block. A denial by the ACLs is logged and counted.
   std::function<bool(const HttpAction&)> may = [](const HttpAction&) { return false; };
 };

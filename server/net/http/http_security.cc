@@ -181,13 +181,21 @@ ListenerSecurity HttpSecurity::Current() const {
   return security_;
 }
 
+bool HttpSecurity::AdmitsAnonymous(const HttpPeer& peer) const {
+  if (states_access_) return true;
+  if (parts_.lends_credentials() && !peer.is_local) return false;
+  return !parts_.authorizer.enabled && !parts_.listeners_authenticate();
+}
+
 HttpCaller HttpSecurity::Authenticate(const HttpPeer& peer) {
   tls();  // renews: a connection that is kept alive may outlast a user
   const ListenerSecurity security = Current();
   if (security.refuses_clients) return {};
   if (!security.demands_login()) {
-    return AnonymousCaller(
+    HttpCaller caller = AnonymousCaller(
         peer, [this] { return parts_.authorizer.enabled || parts_.listeners_authenticate(); });
+    caller.sees_names = [this, peer] { return AdmitsAnonymous(peer); };
+    return caller;
   }
   const MetadataImagePtr image = parts_.image();
   if (image == nullptr) return {};  // users and ACLs are not loaded yet

@@ -11,6 +11,7 @@
 #include "protocol/base/result.h"
 #include "protocol/base/worker.h"
 #include "server/config/authorizer_config.h"
+#include "server/config/open_listeners.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/topic_config.h"
 #include "server/net/http/http_caller.h"
@@ -38,6 +39,8 @@ class HttpSecurity {
     FetchTokens fetch_tokens{};  // see ReadSaslSettings
     // Whether one of the broker's listeners authenticates its clients.
     std::function<bool()> listeners_authenticate = [] { return false; };
+    // Whether the node authenticates to upstream for its clients.
+    std::function<bool()> lends_credentials = [] { return false; };
     std::string listener_name = kHttpListener;  // each service has its own settings
     bool requires_tls = false;                  // whatever its security protocol says
   };
@@ -50,6 +53,10 @@ class HttpSecurity {
   bool demands_login() const EXCLUDES(mutex_) { return Current().demands_login(); }
 
   const std::string& listener_name() const { return parts_.listener_name; }
+
+  // Whether a peer without a login gets what the node's Kafka clients need one for. Then the
+  // settings have to say so, unless the node has nothing to protect from that peer.
+  bool AdmitsAnonymous(const HttpPeer& peer) const;
 
   // Who the peer is and what it may do. Takes milliseconds. The result must not outlive this
   // object.
@@ -70,6 +77,7 @@ class HttpSecurity {
   ListenerSecurity Current() const EXCLUDES(mutex_);
 
   const Parts parts_;
+  const bool states_access_ = StatesAccessTo(parts_.settings(), parts_.listener_name);
   ScramPasswords scram_;
   mutable Mutex mutex_;
   ConfigMap settings_ GUARDED_BY(mutex_);  // that security_ was read from

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/net/http/origin_policy.h"
 
-#include <boost/asio/ip/address.hpp>
-
 #include "server/base/address_text.h"
 #include "server/base/text.h"
 
@@ -48,12 +46,6 @@ bool AllowsHost(OriginPolicy::Hosts hosts, const HttpRequest& request,
 }
 
 }  // namespace
-
-bool IsLoopbackHost(const std::string& host) {
-  boost::system::error_code error;
-  const auto address = boost::asio::ip::make_address(host, error);
-  return error ? EqualsIgnoringCase(host, "localhost") : Unmapped(address).is_loopback();
-}
 
 std::optional<std::string_view> OriginPolicy::WhyRefused(const HttpRequest& request,
                                                          const std::string& bound_host) const {

@@ -46,7 +46,4 @@ inline constexpr OriginPolicy kNoPages{OriginPolicy::Pages::kNone, OriginPolicy:
 inline constexpr OriginPolicy kApiClients{OriginPolicy::Pages::kNone,
                                           OriginPolicy::Hosts::kPrivate};
 
-// "localhost", or a loopback address without brackets.
-bool IsLoopbackHost(const std::string& host);
-
 }  // namespace gneiss::server

@@ -5,7 +5,6 @@
 
 #include <glog/logging.h>
 
-#include "server/config/listener_config.h"
 #include "server/registry/rest/http_conventions.h"
 #include "server/registry/rest/route_runner.h"
 #include "server/registry/schema/limits.h"
@@ -19,21 +18,13 @@ constexpr std::size_t kRegistryLookUpThreads = 4;
 constexpr std::size_t kRegistryOtherThreads = 8;
 
 constexpr char kRegistryLoginHint[] =
-    "This broker has authentication or ACLs, so the Schema Registry needs an entry in "
-    "listener.security.protocol.map: REGISTRY:SASL_SSL or REGISTRY:SASL_PLAINTEXT for logins, or "
-    "REGISTRY:PLAINTEXT to serve everybody as User:ANONYMOUS";
-
-bool HasRegistryProtocol(const ConfigMap& settings) {
-  const auto map = settings.find("listener.security.protocol.map");
-  return map != settings.end() &&
-         ParseProtocolMap(map->second).value_or(ProtocolMap()).contains(kRegistryListener);
-}
+    "This broker has authentication, ACLs or upstream credentials, so the Schema Registry needs an "
+    "entry in listener.security.protocol.map: REGISTRY:SASL_SSL or REGISTRY:SASL_PLAINTEXT for "
+    "logins, or REGISTRY:PLAINTEXT to serve everybody as User:ANONYMOUS";
 
 }  // namespace
 
-RestServer::RestServer(Parts parts)
-    : parts_(std::move(parts)),
-      has_own_protocol_(HasRegistryProtocol(parts_.security.settings())) {}
+RestServer::RestServer(Parts parts) : parts_(std::move(parts)) {}
 
 Result<std::unique_ptr<RestServer>> RestServer::Start(Parts parts) {
   parts.security.listener_name = kRegistryListener;
@@ -50,7 +41,8 @@ Status RestServer::Listen() {
                 "the URL has http://, but listener.security.protocol.map gives REGISTRY a protocol "
                 "with TLS: use https://");
   }
-  LOG_IF(WARNING, !security_->demands_login() && !AdmitsAnonymous()) << kRegistryLoginHint;
+  LOG_IF(WARNING, !security_->demands_login() && !security_->AdmitsAnonymous({.is_local = true}))
+      << kRegistryLoginHint;
   HttpServerOptions options{.address = parts_.address,
                             .routes = Routes(),
                             .handler_threads = kRegistryLookUpThreads,
@@ -91,14 +83,9 @@ RouteTable RestServer::Routes() const {
   return table;
 }
 
-bool RestServer::AdmitsAnonymous() const {
-  const HttpSecurity::Parts& broker = parts_.security;
-  return has_own_protocol_ || (!broker.authorizer.enabled && !broker.listeners_authenticate());
-}
-
 std::optional<HttpResponse> RestServer::DenialOf(const HttpRequest& request) const {
   using enum HttpCaller::Authentication;
-  if (request.caller.authentication == kNotRequired && !AdmitsAnonymous())
+  if (request.caller.authentication == kNotRequired && !security_->AdmitsAnonymous(request.peer))
     return registry::ErrorResponse(403, kRegistryLoginHint);
   if (request.caller.authentication == kSucceeded || request.caller.authentication == kNotRequired)
     return std::nullopt;

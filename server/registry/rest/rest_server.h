@@ -50,7 +50,6 @@ class RestServer {
 
   Status Listen();
   RouteTable Routes() const;
-  bool AdmitsAnonymous() const;
   std::optional<HttpResponse> DenialOf(const HttpRequest& request) const;
   Access AccessOf(const HttpRequest& request) const;
   std::optional<HttpResponse> TryOnLoop(const registry::RestRoute& route,
@@ -58,7 +57,6 @@ class RestServer {
   HttpResponse Serve(const registry::RestRoute& route, const HttpRequest& request) const;
 
   const Parts parts_;
-  const bool has_own_protocol_;  // in listener.security.protocol.map
   std::unique_ptr<HttpSecurity> security_;
   std::unique_ptr<HttpServer> http_;
 };

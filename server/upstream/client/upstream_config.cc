@@ -109,7 +109,9 @@ Status ReadUpstreamSecurity(const ConfigMap& settings, UpstreamConfig& config) {
   config.secure = std::move(*secure);
   const bool has_key =
       client.contains("ssl.keystore.location") || client.contains("ssl.keystore.key");
-  config.has_credentials = UsesSasl(*security) || (UsesTls(*security) && has_key);
+  config.has_credentials =
+      UsesSasl(*security) || (UsesTls(*security) && has_key) ||
+      (properties.Find("upstream.tunnel.url") && properties.Find("upstream.tunnel.username"));
   return {};
 }
 

@@ -9,6 +9,7 @@
 
 #include <glog/logging.h>
 
+#include "server/cluster/controller/broker_protections.h"
 #include "server/cluster/controller/controller.h"
 #include "server/cluster/controller/features.h"
 #include "server/cluster/controller/replication/node_registration.h"
@@ -190,7 +191,8 @@ Plan<protocol::BrokerRegistrationResponse> PlanBrokerRegistration(
     const MetadataImage& image, const PlanContext& context, const RegistrationFacts& facts,
     const BrokerRegistrationRequest& request) {
   Plan<protocol::BrokerRegistrationResponse> plan;
-  const ErrorCode error = CheckBrokerRegistration(image, facts, request);
+  ErrorCode error = CheckBrokerRegistration(image, facts, request);
+  if (error == ErrorCode::kNone) error = CheckProtections(image, context.config, request);
   plan.response.error_code = ToWire(error);
   if (error != ErrorCode::kNone) return plan;
 
