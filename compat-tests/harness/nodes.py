@@ -178,7 +178,6 @@ def scram_flags(user: str, password: str, listener: str = "CONTROLLER") -> list[
         "--set=sasl.enabled.mechanisms=SCRAM-SHA-512",
         "--set=sasl.mechanism.controller.protocol=SCRAM-SHA-512",
         f"--set=listener.name.{listener.lower()}.scram-sha-512.sasl.jaas.config={login}",
-        "--set=super.users=User:ANONYMOUS;User:node-a;User:node-b",
         f"--add_scram=SCRAM-SHA-512=[name={user},password={password}]",
     ]
 

@@ -152,15 +152,16 @@ class MaintenanceTest(RunbookCase):
 class RotationTest(RunbookCase):
     def test_the_nodes_change_to_a_new_user(self) -> None:
         self.make_cluster()
+        both = "--set=super.users=User:ANONYMOUS;User:node-a;User:node-b"
         for node in self.cluster.everyone():
-            node.start(*scram_flags("node-a", "old"))
+            node.start(*scram_flags("node-a", "old"), both)
         self.cluster.wait_until_complete(START_SECONDS)
         self.start_load()
         page = Runbook(self.cluster, "rotate-credentials.md")
         page.follow("A SCRAM password", slice(1))
         for node in self.cluster.everyone():
             node.stop()
-            node.start(*scram_flags("node-b", "NEW-PASSWORD"))
+            node.start(*scram_flags("node-b", "NEW-PASSWORD"), both)
             self.cluster.wait_until_complete()
         page.follow("A SCRAM password", slice(-1, None))
         self.records.wait_for_progress()

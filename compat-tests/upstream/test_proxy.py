@@ -153,9 +153,12 @@ class OperationTest(ProxyCase):
 
     def test_settings_of_another_mode_are_named(self) -> None:
         delay = "group.initial.rebalance.delay.ms"
-        settings = {"delete.topic.enable": "false", delay: "0", LOG: "/dev/null"}
+        settings = {"auto.create.topics.enable": "false", delay: "0", LOG: "/dev/null"}
         for process, ignored in (
-            (self.start_proxy(self.upstream.bootstrap, settings), f"delete.topic.enable, {delay}"),
+            (
+                self.start_proxy(self.upstream.bootstrap, settings),
+                f"auto.create.topics.enable, {delay}",
+            ),
             (self.start("cache", settings), LOG),
         ):
             (line,) = process.log_lines("no effect")

@@ -95,9 +95,8 @@ class ProxyCertificatesTest(ProxyCase):
         self.assertEqual(self.admitted(proxy.bootstrap), {"trusted"})
 
     def test_listener_with_own_users_needs_the_prefix_as_on_a_broker(self) -> None:
-        proxy = self.start_with(OWN_USERS | {CLIENT_AUTH: "required"}, "PLAINTEXT")
-        self.assertEqual(self.admitted(proxy.bootstrap), EVERYONE)
-        self.assertIn(PREFIXED, *proxy.log_lines(WARNING))
+        with self.assertRaisesRegex(RuntimeError, f"write {PREFIXED}=required"):
+            self.start_with(OWN_USERS | {CLIENT_AUTH: "required"}, "PLAINTEXT")
         proxy = self.start_with(OWN_USERS | {PREFIXED: "required"}, "PLAINTEXT")
         self.assertEqual(self.admitted(proxy.bootstrap), {"trusted"})
         self.assertEqual(proxy.log_lines(WARNING), [])

@@ -24,6 +24,7 @@
 #include "server/commands/arguments.h"
 #include "server/commands/container/container_settings.h"
 #include "server/commands/container/container_setup.h"
+#include "server/commands/container/ignored_input.h"
 #include "server/commands/container/image_variables.h"
 #include "server/commands/tool_command.h"
 #include "server/config/config_schema.h"
@@ -440,7 +441,8 @@ Status AddRestore(CommandLine& line) {
   return {};
 }
 
-Status AddImageSettings(const ConfigMap& environment, CommandLine& line, std::ostream& notes) {
+Status AddImageSettings(const ConfigMap& environment, const ConfigMap& overrides, CommandLine& line,
+                        std::ostream& notes) {
   if (const std::string file = JaasFileOfVariables(environment); FLAGS_as_kafka && !file.empty()) {
     line.properties.try_emplace(kJaasFileKey, file);
   }
@@ -458,6 +460,10 @@ Status AddImageSettings(const ConfigMap& environment, CommandLine& line, std::os
   GNEISS_ASSIGN_OR_RETURN(line.properties, is_health_check ? ContainerSettings(variables)
                                                            : SetUpContainer(variables, notes));
   if (is_health_check) return {};
+  ConfigMap in_effect = overrides;
+  in_effect.insert(line.properties.begin(), line.properties.end());
+  GNEISS_RETURN_IF_ERROR(CheckIgnoredInput(variables, in_effect));
+  if (!FLAGS_config.empty()) GNEISS_RETURN_IF_ERROR(CheckIgnoredFile(FLAGS_config, in_effect));
   line.first_cluster_id = ContainerClusterId(variables);
   if (line.first_cluster_id.empty()) line.first_cluster_id = FormattedClusterId(line.properties);
   GNEISS_ASSIGN_OR_RETURN(std::vector<ScramUser> users, ContainerUsers(variables, line.properties));
@@ -497,7 +503,7 @@ Result<CommandLine> ParseCommandLine(int argc, char** argv, std::ostream& notes)
     GNEISS_ASSIGN_OR_RETURN(line.properties, ReadPropertiesFile(FLAGS_config));
   }
   const ConfigMap variables = Variables();
-  GNEISS_RETURN_IF_ERROR(AddImageSettings(variables, line, notes));
+  GNEISS_RETURN_IF_ERROR(AddImageSettings(variables, settings, line, notes));
   if (!FLAGS_cluster_id.empty()) line.first_cluster_id = FLAGS_cluster_id;
   OverrideListeners(settings, line);
   for (const auto& [name, value] : settings) line.properties[name] = value;
@@ -505,6 +511,8 @@ Result<CommandLine> ParseCommandLine(int argc, char** argv, std::ostream& notes)
   if (WasGiven("proxy") && WasGiven("upstream"))
     return Fail(Errc::kInvalidArgument, "--proxy and --upstream are mutually exclusive");
   AddFlags(line.properties);
+  if (line.command == CommandLine::Command::kRun && !FLAGS_as_kafka)
+    GNEISS_RETURN_IF_ERROR(CheckVariablesOfRun(variables, line.properties));
   if (const char* const cores = std::getenv("GNEISS_CORES");
       cores != nullptr && ParseCores(cores) == 0) {
     return Fail(Errc::kInvalidArgument, "GNEISS_CORES=" + std::string(cores) + ": must be 1 to " +

@@ -14,9 +14,11 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/replication_defaults.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/unread_settings.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/group_config.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/ignored_protections.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/listener_config.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/log_dirs.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/log_levels.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/near_misses.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/open_listeners.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/per_ip_overrides.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/quorum_config.cc

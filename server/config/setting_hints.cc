@@ -30,7 +30,8 @@ constexpr std::string_view kUnlistedKeys[] = {
     kStallTimeoutKey,       kScanRateKey,
     kScanIntervalKey,       kLogFormatKey.name,
     kSkipLostRecordsKey,    kCoordinatorMemoryKey,
-    kHistoryAnonymousKey,   kIdleFlushKey};
+    kOpenListenersKey,      kHistoryAnonymousKey,
+    kIdleFlushKey};
 
 // What Kafka 2.8 and 3.9 have and Kafka 4.4 has not, besides zookeeper.*.
 constexpr std::string_view kFormerKeys[] = {
@@ -101,6 +102,12 @@ std::string AsSetting(std::string_view name) {
   return setting;
 }
 
+std::string_view NearestSetting(std::string_view name) {
+  const std::string setting = AsSetting(name);
+  const std::string_view nearest = NearestBrokerKey(setting);
+  return nearest.empty() ? NearestName(setting, kUnlistedKeys) : nearest;
+}
+
 // What to write in the place of a name that is unknown; "" if there is no guess.
 std::string InsteadOf(std::string_view name) {
   for (const auto& [former, instead] : kReplacedKeys) {
@@ -112,9 +119,7 @@ std::string InsteadOf(std::string_view name) {
     if (FindBrokerKey(key->broker_name) == nullptr) return ": it is " + of + " own";
     return ": it is " + of + ", and the default for all is " + std::string(key->broker_name);
   }
-  const std::string setting = AsSetting(name);
-  std::string_view nearest = NearestBrokerKey(setting);
-  if (nearest.empty()) nearest = NearestName(setting, kUnlistedKeys);
+  const std::string_view nearest = NearestSetting(name);
   return nearest.empty() ? "" : "; did you mean " + std::string(nearest) + "?";
 }
 
@@ -165,21 +170,21 @@ void AddHintAbout(const std::string& name, std::string_view value,
     hints.push_back(name + "=" + Quotable(value) +
                     " is StandardAuthorizer since Kafka 4; ACLs in ZooKeeper are not migrated");
   }
-  if (IsSensitive(key)) {
-    // config.providers has replaced those that it names. What else is in a secret is nobody's
-    // business.
-    constexpr std::string_view kVariables[] = {"${env:", "${file:", "${directory:"};
-    if (std::ranges::any_of(kVariables, [value](auto one) { return value.contains(one); })) {
-      hints.push_back(name + " is taken literally: " + std::string(kUnfilled));
-    }
-    return;
-  }
+  if (IsSensitive(key)) return;
   if (const std::string_view why = Misunderstanding(key, value); !why.empty()) {
     hints.push_back(name + "=" + Quotable(value) + " is taken literally: " + std::string(why));
   }
 }
 
 }  // namespace
+
+bool IsSettingName(std::string_view name) { return IsKnown(name) || IsFormer(name); }
+
+std::string_view SettingMeantBy(std::string_view name) {
+  const ConfigKey* const of_topic = FindTopicKey(AsSetting(name));
+  if (of_topic == nullptr) return NearestSetting(name);
+  return of_topic->broker_name.empty() ? of_topic->name : of_topic->broker_name;
+}
 
 std::string_view MistakenPart(std::string_view value) {
   constexpr std::string_view kQuotationMarks[] = {"\"", "'", "“", "”", "„", "‘", "’"};
@@ -223,6 +228,11 @@ std::vector<std::string> SettingHints(const ConfigMap& settings) {
                     Join(former, ", "));
   }
   return hints;
+}
+
+std::string_view MistakenDirectory(std::string_view path) {
+  const std::string_view part = MistakenPart(path);
+  return part.empty() ? MistakenPath(path) : part;
 }
 
 bool IsStrayLine(std::string_view name, std::string_view value) {

@@ -49,4 +49,19 @@ std::optional<std::string> StandaloneWarning(const Properties& properties) {
          "controllers on every node";
 }
 
+Status CheckAloneByIntent(const Properties& properties) {
+  const std::optional<std::string> why = StandaloneWarning(properties);
+  if (!why) return {};
+  for (const char* const key :
+       {"default.replication.factor", "offsets.topic.replication.factor",
+        "transaction.state.log.replication.factor",
+        "share.coordinator.state.topic.replication.factor", "min.insync.replicas",
+        "transaction.state.log.min.isr", "share.coordinator.state.topic.min.isr"}) {
+    const std::string_view count = properties.Text(key, "1");
+    if (ConfigInteger(count) > 1)
+      return WrongSetting(key, count, *why + ". For a single broker, set it to 1");
+  }
+  return {};
+}
+
 }  // namespace gneiss::server

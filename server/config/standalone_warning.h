@@ -12,4 +12,7 @@ namespace gneiss::server {
 // It is no error: a single broker may have the same settings.
 std::optional<std::string> StandaloneWarning(const Properties& properties);
 
+// Refuses such a broker if it also asks for more than one replica, and so expects other brokers.
+Status CheckAloneByIntent(const Properties& properties);
+
 }  // namespace gneiss::server

@@ -180,8 +180,11 @@ boost::asio::awaitable<DeleteTopicsHandler::Response> DeleteTopicsHandler::Handl
   Response response;
   // Everybody who changes metadata waits for the controller: it need not go through a long list of
   // what does not exist.
-  if (request.topics.size() + request.topic_names.size() > kRecordsPerRequestMax &&
-      !NamesATopic(request, *image)) {
+  const bool is_futile =
+      request.topics.size() + request.topic_names.size() > kRecordsPerRequestMax &&
+      !NamesATopic(request, *image);
+  // The active controller's own file may allow deletions.
+  if (is_futile || !ctx.server().config().delete_topics) {
     response = RespondLocally(ctx, *image, request);
   } else {
     MutationQuota quota = MutationQuotaOf(ctx, kFirstVersionWithDeletionQuota);

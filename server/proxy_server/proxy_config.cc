@@ -8,6 +8,7 @@
 
 #include "protocol/base/text.h"
 #include "server/base/text.h"
+#include "server/config/ignored_protections.h"
 #include "server/config/open_listeners.h"
 #include "server/config/properties.h"
 #include "server/net/client/client_properties.h"
@@ -57,11 +58,16 @@ Status RefuseBrokerSettings(const BrokerConfig& config) {
   };
   if (config.authorizer.enabled)
     return refuse("authorizer.class.name", "--proxy enforces no ACLs, upstream does; remove it");
+  if (!config.delete_topics && !ConfigBoolean(properties.Text("upstream.read.only", ""))) {
+    return refuse("delete.topic.enable",
+                  "--proxy would still relay deletions; set upstream.read.only=true, or remove it");
+  }
   if (config.quorum || config.controller)
     return refuse("process.roles",
                   "--proxy is no member of a cluster; remove it and controller.quorum.*");
-  for (const char* const key : {"upstream.cache.topics", "upstream.mirror.topics",
-                                "upstream.forward.topics", "schema.registry.listeners"}) {
+  for (const char* const key :
+       {"upstream.cache.topics", "upstream.mirror.topics", "upstream.forward.topics",
+        "gneiss.remote.url", "schema.registry.listeners"}) {
     if (!properties.Text(key, "").empty())
       return refuse(key, "--proxy stores nothing; remove it, or use --upstream");
   }
@@ -101,7 +107,10 @@ Status ReadAuthentication(ConfigMap& settings, ProxyConfig& config) {
 }
 
 Status CheckProxyListeners(BrokerConfig settings, const ProxyConfig& config) {
-  const std::vector<ListenerConfig> configured = std::exchange(settings.listeners, {});
+  const std::vector<ListenerConfig> configured = settings.listeners;
+  for (ListenerConfig& listener : settings.listeners) listener = AsServed(listener, config);
+  GNEISS_RETURN_IF_ERROR(CheckClientAuthIsUsed(settings));
+  settings.listeners.clear();
   for (const ListenerConfig& listener : configured) {
     const ListenerConfig served = AsServed(listener, config);
     if (!PassesSasl(listener, config) || DemandsLogin(served, settings.static_values))

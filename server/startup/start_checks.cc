@@ -5,6 +5,7 @@
 
 #include "server/commands/container/host_gateway.h"
 #include "server/commands/node_config.h"
+#include "server/config/ignored_protections.h"
 #include "server/config/log_dirs.h"
 #include "server/config/open_listeners.h"
 #include "server/proxy_server/proxy_config.h"
@@ -58,12 +59,13 @@ BrokerConfig AsStarted(const BrokerConfig& config, const CommandLine& line) {
 
 std::vector<Error> RefusalsBeforeStart(const BrokerConfig& parsed, const CommandLine& line) {
   const BrokerConfig config = AsStarted(parsed, line);
-  std::vector<Error> refusals;
+  std::vector<Error> refusals = IgnoredProtections(config);
   const auto check = [&refusals](const auto& result) {
     if (!result) refusals.push_back(result.error());
   };
   check(CheckFlagsFitSettings(parsed, line));
   if (proxy::IsProxy(config)) return refusals;  // ReadProxyConfig knows its listeners
+  check(CheckClientAuthIsUsed(config));
   const auto upstream = config.has_broker_role ? ReadUpstreamConfig(config.static_values)
                                                : std::optional<UpstreamConfig>();
   check(upstream);

@@ -173,6 +173,7 @@ final class Node {
       if (PLUGIN.matcher(value).find())
         throw job.notApplicable("plugin: " + key);
     });
+    dropIneffectiveSecurity(settings);
     checkLayout();
     if (job.isStandalone() && !isBroker)
       return;
@@ -272,6 +273,18 @@ final class Node {
     if (killed != null)
       killed.destroyForcibly();
     relays.forEach(relay -> Utils.closeQuietly(relay, "relay"));
+  }
+
+  /** Gneiss refuses the protections that Kafka accepts and then ignores. */
+  private void dropIneffectiveSecurity(Map<String, String> settings) {
+    List<Endpoint> listeners = CollectionConverters.asJava(config.listeners());
+    Set<String> names = new TreeSet<>(config.controllerListenerNames());
+    listeners.forEach(listener -> names.add(listener.listener()));
+    settings.put("gneiss.open.listeners", String.join(",", names));
+    if (listeners.stream().noneMatch(each -> each.securityProtocol() == SecurityProtocol.SSL))
+      settings.remove("ssl.client.auth");
+    if (settings.getOrDefault("authorizer.class.name", "").isEmpty())
+      settings.keySet().removeAll(List.of("super.users", "allow.everyone.if.no.acl.found"));
   }
 
   /** Takes over the ports that the harness has reserved. */

@@ -44,17 +44,6 @@ constexpr DataVolume kDataVolumes[] = {
     {"tmp/kafka-logs", "tmp/kafka-logs"},
 };
 
-bool IsMounted(const fs::path& directory, const fs::path& root) {
-  struct stat here{}, top{};
-  return ::stat(directory.c_str(), &here) == 0 && ::stat(root.c_str(), &top) == 0 &&
-         here.st_dev != top.st_dev;
-}
-
-bool HasData(const fs::path& directory) {
-  std::error_code error;
-  return fs::exists(directory / engine::format::kFormatFile, error);
-}
-
 // Where there is data of ours, else where somebody has mounted a volume for it.
 fs::path DataDirectory(const fs::path& root) {
   if (HasData(root / kOwnData)) return root / kOwnData;
@@ -172,6 +161,17 @@ void AddControllerDefaults(const ConfigMap& variables, ConfigMap& settings) {
 }
 
 }  // namespace
+
+bool IsMounted(const fs::path& directory, const fs::path& root) {
+  struct stat here{}, top{};
+  return ::stat(directory.c_str(), &here) == 0 && ::stat(root.c_str(), &top) == 0 &&
+         here.st_dev != top.st_dev;
+}
+
+bool HasData(const fs::path& directory) {
+  std::error_code error;
+  return fs::exists(directory / engine::format::kFormatFile, error);
+}
 
 Result<ConfigMap> ContainerSettings(const ConfigMap& variables, const fs::path& root) {
   ConfigMap settings;

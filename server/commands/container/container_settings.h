@@ -31,4 +31,8 @@ std::string FormattedClusterId(const ConfigMap& settings, const std::filesystem:
 // Whether ContainerSettings knows more of listeners than their defaults.
 bool SayHowToListen(const ConfigMap& variables, const std::filesystem::path& root = "/");
 
+// Whether a volume is mounted at or above the directory, and whether it has a broker's data.
+bool IsMounted(const std::filesystem::path& directory, const std::filesystem::path& root);
+bool HasData(const std::filesystem::path& directory);
+
 }  // namespace gneiss::server

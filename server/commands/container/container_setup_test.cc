@@ -11,6 +11,7 @@
 
 #include "engine/testing/temp_dir.h"
 #include "server/cluster/controller/local_controller.h"
+#include "server/commands/container/ignored_input.h"
 #include "server/commands/container/image_variables.h"
 #include "server/commands/node_config.h"
 #include "server/config/properties_file.h"
@@ -64,7 +65,7 @@ TEST_F(ContainerSetupTest, AVariableWithoutEffectIsNamedWithoutItsValue) {
   for (const char* const name :
        {"KAFKA_HEAP_OPTS", "KAFKA_OPTS", "JMX_PORT", "KAFKA_LOG4J_LOGGERS",
         "KAFKA_ZOOKEEPER_PASSWORD", "KAFKA_SKIP_KRAFT_STORAGE_INIT", "KAFKA_DATA_DIR",
-        "KAFKA_EXTRA_FLAGS", "KAFKA_SUPER_USERS", "KAFKA_NODE_ID", "KAFKA_CLIENT_PASSWORDS",
+        "KAFKA_EXTRA_FLAGS", "KAFKA_PLUGIN_PATH", "KAFKA_NODE_ID", "KAFKA_CLIENT_PASSWORDS",
         "KAFKA_CLIENT_USERS_FILE", "KAFKA_TLS_NOWHERE_CLIENT_AUTH", "KAFKA_MOUNTED_CONF_DIR",
         "CONFLUENT_METRICS_ENABLE"}) {
     Bitnami({{name, "hush"}});
@@ -83,6 +84,7 @@ TEST_F(ContainerSetupTest, BitnamisNamesBecomeSettings) {
             "listener.name.sasl_ssl.sasl.enabled.mechanisms"},
            {"KAFKA_CFG_LISTENER_NAME_SASL_SSL_CLIENT_AUTH", "listener.name.sasl.ssl.client.auth"},
            {"KAFKA_MAX_MESSAGE_BYTES", "message.max.bytes"},
+           {"KAFKA_SUPER_USERS", "super.users"},
            {"KAFKA_ZOOKEEPER_CONNECT", "zookeeper.connect"}}) {
     EXPECT_EQ(Bitnami({{name, "1"}})[setting], "1") << name;
   }
@@ -167,6 +169,26 @@ TEST_F(ContainerSetupTest, AFileMountedOverTheImagesIsReadOrNamed) {
   EXPECT_EQ(Start({}).value()["broker.rack"], "a");
   EXPECT_FALSE(Start({{"KAFKA_NODE_ID", "1"}}).value().contains("broker.rack"));
   EXPECT_THAT(log_.str(), HasSubstr("ignoring " + file));
+}
+
+TEST_F(ContainerSetupTest, AProtectionInAFileThatIsNotReadIsRefused) {
+  const ConfigMap variables = {{"KAFKA_NODE_ID", "1"}};
+  const auto passes = [&](const ConfigMap& settings) {
+    return CheckIgnoredInput(variables, settings, dir_ / "").has_value();
+  };
+  Append("opt/bitnami/kafka/config/server.properties", "broker.rack=a\n");
+  EXPECT_TRUE(passes({}));
+  Append("opt/bitnami/kafka/config/server.properties", "log.retention.ms=-1\n");
+  EXPECT_FALSE(passes({}));
+  EXPECT_TRUE(passes({{"log.retention.ms", "1000"}}));
+}
+
+TEST_F(ContainerSetupTest, AProtectionInAVariableIsRefusedWhereTheImageRunsAPlainBroker) {
+  const ConfigMap variables = {{"KAFKA_LOG_RETENTION_MS", "-1"}};
+  EXPECT_TRUE(CheckVariablesOfRun(variables, {}, dir_ / "").has_value());
+  InstallImageFiles();
+  EXPECT_FALSE(CheckVariablesOfRun(variables, {}, dir_ / "").has_value());
+  EXPECT_TRUE(CheckVariablesOfRun({{"KAFKA_NUM_PARTITIONS", "3"}}, {}, dir_ / "").has_value());
 }
 
 TEST_F(ContainerSetupTest, TlsVariablesApplyWhereverTheKeyStoreIs) {

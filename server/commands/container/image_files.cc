@@ -81,6 +81,8 @@ Status LinkMountedFiles(const fs::path& mounted, const fs::path& directory) {
 
 }  // namespace
 
+bool IsGneissImage(const fs::path& root) { return IsImageFile(root / kConfluentProperties); }
+
 std::optional<fs::path> MountedSettingsFile(const ConfigMap& variables, const fs::path& root) {
   std::error_code error;
   for (const fs::path& directory : {root / kApacheMountedDir, MountedConfigDir(variables, root)}) {

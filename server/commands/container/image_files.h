@@ -12,6 +12,8 @@
 // `root`: of the file system.
 namespace gneiss::server {
 
+bool IsGneissImage(const std::filesystem::path& root);
+
 // The user's server.properties, which variables override.
 std::optional<std::filesystem::path> MountedSettingsFile(const ConfigMap& variables,
                                                          const std::filesystem::path& root);

@@ -199,7 +199,11 @@ Status AddKeyStores(const ConfigMap& variables, const fs::path& root, ConfigMap&
   ConfigMap found = {{"ssl.key.password", password},
                      {"ssl.keystore.password", is_pem ? "" : password}};
   if (const auto own = BitnamiFile("certs/kafka.keystore." + type, variables, root)) {
-    found["ssl.client.auth"] = "required";
+    // Bitnami's default, which has no effect on SASL_SSL.
+    const auto is_ssl = [](SecurityProtocol protocol) {
+      return protocol == SecurityProtocol::kSsl;
+    };
+    if (!ListenersUsing(is_ssl, settings).empty()) found["ssl.client.auth"] = "required";
     if (is_pem) {
       found["ssl.keystore.key"] = ProvidedBy(fs::path(*own).replace_extension("key"), settings);
       found["ssl.keystore.certificate.chain"] = ProvidedBy(*own, settings);

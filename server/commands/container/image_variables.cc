@@ -9,6 +9,7 @@
 #include "server/base/text.h"
 #include "server/commands/container/bash.h"
 #include "server/config/config_schema.h"
+#include "server/config/near_misses.h"
 #include "server/config/properties.h"
 #include "server/security/jaas_config.h"
 
@@ -171,7 +172,11 @@ std::optional<std::string> SettingOfVariable(std::string_view name, const Config
     return BitnamiSettingNamed(name.substr(kBitnamiPrefix.size()));
   std::string setting = SettingNamed(name.substr(kVariablePrefix.size()));
   // Beside its own prefix Bitnami's image takes the names of its earlier releases only.
-  const bool is_known = FindBrokerKey(setting) != nullptr || setting.starts_with("zookeeper.");
+  // A protection must not get lost that way.
+  const bool is_known = FindBrokerKey(setting) != nullptr || setting.starts_with("zookeeper.") ||
+                        IsRestriction(setting) || setting == kOpenListenersKey ||
+                        setting.ends_with(".ssl.client.auth") ||
+                        !ProtectionMeantBy(setting).empty();
   if (!is_known && UsesBitnamiPrefix(variables)) return std::nullopt;
   return setting;
 }
