@@ -3,7 +3,14 @@
 
 from concurrent.futures import ThreadPoolExecutor
 
-from events_case import EAGERLY_COMPACTED, POLICY_VIOLATION, EventsCase, await_equal, offsets
+from events_case import (
+    EAGERLY_COMPACTED,
+    POLICY_VIOLATION,
+    EventsCase,
+    await_equal,
+    offsets,
+    wait_for,
+)
 from harness import records
 from harness.event_topics import (
     CONDITIONAL,
@@ -99,19 +106,37 @@ class ConditionsTest(EventsCase):
         leader, name = self.brokers.first, "gneiss_topic_misuse_refused_batches_total"
         self.assertEqual(self.brokers.metric(leader, name, f'"{topic}"'), [3])
 
-    def test_a_header_without_effect_is_counted_or_with_strict_headers_refused(self) -> None:
+    def test_a_header_without_effect_is_refused_or_without_strict_headers_counted(self) -> None:
         unknown = NewRecord(b"a", b"", [("gneiss.expect.offset", b"-1")])
         for configs, new in (
             (CONDITIONAL, unknown),
             (CONDITIONAL, record("a", at=FAR)),
             (delay_to("jobs"), record("a", None, at=FAR)),
         ):
-            topic, name = self.create(configs), "gneiss_topic_ineffective_header_batches_total"
+            topic = self.create(configs | {"gneiss.strict.headers": "false"})
+            name = "gneiss_topic_ineffective_header_batches_total"
             self.brokers.send(topic, new)
             self.assertEqual(self.brokers.metric(self.brokers.first, name, f'"{topic}"'), [1])
-            strict = self.create(configs | {"gneiss.strict.headers": "true"})
+            strict = self.create(configs)
             self.assert_refused(POLICY_VIOLATION, strict, new)
             self.brokers.send(strict, record("a", None, expected=-1))
+
+    def test_an_auto_created_topic_refuses_the_headers(self) -> None:
+        brokers, topic = self.start({"auto.create.topics.enable": "true"}), "automatic"
+
+        def exists() -> bool:
+            asked = {"Topics": [{"Name": topic}], "AllowAutoTopicCreation": True}
+            return not brokers.final_call("Metadata", 4, **asked)["Topics"][0]["ErrorCode"]
+
+        wait_for(exists, topic)
+        self.assertEqual(brokers.configs(topic).keys() & {"gneiss.auto.created"}, set())
+        usual = NewRecord(b"a", b"", [("group", b""), ("gneiss.delay.source", b"t-0@1")])
+        misspelt = NewRecord(b"a", b"", [("Gneiss-Expected-Offset", b"-1")])
+        for new in (record("a", expected=-1), record("a", at=FAR), misspelt):
+            self.assert_refused(POLICY_VIOLATION, topic, usual, new)
+        self.assertEqual(brokers.send(topic, usual), 0)
+        self.assertEqual(brokers.alter(topic, "gneiss.strict.headers", "false"), set())
+        self.assertEqual(brokers.send(topic, record("a", expected=-1)), 1)
 
     def test_misuse_is_a_policy_violation(self) -> None:
         texts = (b"", b"x", b"-2", b"1.0", b" 1", b"0x1", 20 * b"9", bytes(8), None)
@@ -137,7 +162,8 @@ class ConditionsTest(EventsCase):
             topic = self.create(configs)
             self.brokers.send(topic, record("a", expected=7, at=FAR), record(None, "", "x", "y"))
             self.assertEqual([one["header_count"] for one in self.brokers.records(topic)], [2, 2])
-        self.brokers.send(self.create(CONDITIONAL), record("a", at="soon"))
+        lenient = self.create(CONDITIONAL | {"gneiss.strict.headers": "false"})
+        self.brokers.send(lenient, record("a", at="soon"))
 
     def test_a_topic_of_the_same_name_starts_without_keys(self) -> None:
         topic = self.create(CONDITIONAL)

@@ -38,7 +38,7 @@ class TimersTest(EventsCase):
     def test_the_delivered_record_and_its_tombstone(self) -> None:
         brokers = self.brokers
         target = self.create(NONE, *3 * [brokers.nodes[::-1]])
-        timers, began = self.create(delay_to(target)), now_ms()
+        timers, began = self.create(delay_to(target) | {"gneiss.strict.headers": "false"}), now_ms()
         timer = record("id", "job", expected=-1, at=PAST)
         more = [(DELIVER_KEY, b"a"), ("trace", b"7"), (SOURCE, b"forged"), ("gneiss.other", b"")]
         brokers.send(timers, timer._replace(headers=[*timer.headers, *more]))

@@ -28,7 +28,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
  *
  * <pre>
  * gneiss topics --bootstrap-server localhost:9092 --create --topic accounts \
- *   --config gneiss.conditional.append=true --config retention.ms=-1 --config gneiss.strict.headers=true
+ *   --config gneiss.conditional.append=true --config retention.ms=-1
  * java -cp 'kafka/libs/*' Account.java localhost:9092 http://localhost:9644
  * </pre>
  */

@@ -19,7 +19,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
  * <pre>
  * gneiss topics --bootstrap-server localhost:9092 --create --topic reminders
  * gneiss topics --bootstrap-server localhost:9092 --create --topic reminder-timers \
- *   --config gneiss.delay.target=reminders --config cleanup.policy=compact --config gneiss.strict.headers=true
+ *   --config gneiss.delay.target=reminders --config cleanup.policy=compact
  * java -cp 'kafka/libs/*' Reminder.java localhost:9092
  * </pre>
  */

@@ -2,8 +2,7 @@
 """Two writers withdraw from one account at the same time, and never overdraw it.
 
 gneiss topics --bootstrap-server localhost:9092 --create --topic accounts \\
-  --config gneiss.conditional.append=true --config retention.ms=-1 \\
-  --config gneiss.strict.headers=true
+  --config gneiss.conditional.append=true --config retention.ms=-1
 pip install confluent-kafka
 python3 account.py localhost:9092 http://localhost:9644
 """

@@ -3,8 +3,7 @@
 
 gneiss topics --bootstrap-server localhost:9092 --create --topic reminders
 gneiss topics --bootstrap-server localhost:9092 --create --topic reminder-timers \\
-  --config gneiss.delay.target=reminders --config cleanup.policy=compact \\
-  --config gneiss.strict.headers=true
+  --config gneiss.delay.target=reminders --config cleanup.policy=compact
 pip install confluent-kafka
 python3 reminder.py localhost:9092
 """

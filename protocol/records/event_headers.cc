@@ -78,4 +78,9 @@ bool LooksLikeOwnHeader(std::string_view name) {
          std::ranges::equal(name.substr(0, word.size()), word, {}, Lower);
 }
 
+bool IsEventHeader(std::string_view name) {
+  if (name.starts_with(kOwnHeaderPrefix)) return name != kDelaySourceHeader;
+  return LooksLikeOwnHeader(name) && MisspeltHeader(name).has_value();
+}
+
 }  // namespace gneiss::records

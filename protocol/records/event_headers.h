@@ -25,5 +25,7 @@ Result<std::optional<std::string_view>> DeliverKeyOf(const HeaderRange& headers)
 std::optional<std::string_view> MisspeltHeader(std::string_view name);
 // Whether it begins with "gneiss" and a separator, in any case.
 bool LooksLikeOwnHeader(std::string_view name);
+// Whether only a conditional or delay topic could act on it. A delivered timer has no such header.
+bool IsEventHeader(std::string_view name);
 
 }  // namespace gneiss::records

@@ -41,6 +41,7 @@ class SpanSource {
 
   std::size_t position() const { return static_cast<std::size_t>(at_ - begin_); }
   bool AtEnd() { return at_ == end_; }
+  std::span<const std::byte> buffered() const { return {at_, end_}; }
 
   bool ReadVarint(std::int32_t& value) { return Advance(records::ReadVarint(at_, end_, value)); }
   bool ReadVarlong(std::int64_t& value) { return Advance(records::ReadVarlong(at_, end_, value)); }
@@ -132,9 +133,14 @@ class StreamSource {
   std::optional<Error> error_;
 };
 
-// Reads the headers of a record that ends at `end`.
-template <class Source>
-[[gnu::always_inline]] inline bool SkipHeaders(Source& in, std::int32_t count, std::size_t end) {
+struct SkipHeaderKey {
+  bool operator()(auto& in, std::size_t size) const { return in.Skip(size); }
+};
+
+// Reads the headers of a record that ends at `end`. `take_key` moves `in` past each key.
+template <class Source, class TakeKey = SkipHeaderKey>
+[[gnu::always_inline]] inline bool SkipHeaders(Source& in, std::int32_t count, std::size_t end,
+                                               TakeKey take_key = {}) {
   constexpr std::size_t kHeaderBytesMin = 2;  // two lengths
   if (count < 0 || in.position() > end) return false;
   if (static_cast<std::size_t>(count) > (end - in.position()) / kHeaderBytesMin) return false;
@@ -142,7 +148,7 @@ template <class Source>
     std::int32_t key_size;
     std::int32_t value_size;
     if (!in.ReadVarint(key_size) || key_size < 0) return false;
-    if (!in.Skip(static_cast<std::size_t>(key_size))) return false;
+    if (!take_key(in, static_cast<std::size_t>(key_size))) return false;
     if (!in.ReadVarint(value_size) || value_size < -1) return false;
     if (!in.Skip(static_cast<std::size_t>(std::max(value_size, 0)))) return false;
   }
@@ -152,10 +158,10 @@ template <class Source>
 // Reads one record and leaves `in` behind it. False if a length or count does not fit the others:
 // the parts of a record must fill its length to the byte. A record larger than `size_max` is not
 // read further than its size.
-template <class Source>
+template <class Source, class TakeKey = SkipHeaderKey>
 [[gnu::always_inline]] inline bool ReadRecordLayout(
-    Source& in, RecordLayout& out,
-    std::int32_t size_max = std::numeric_limits<std::int32_t>::max()) {
+    Source& in, RecordLayout& out, std::int32_t size_max = std::numeric_limits<std::int32_t>::max(),
+    TakeKey take_key = {}) {
   constexpr std::size_t kAttributesBytes = 1;  // no bit of it has a meaning
   if (!in.ReadVarint(out.size) || out.size < 0 || out.size > size_max) return false;
   out.end = in.position() + static_cast<std::size_t>(out.size);
@@ -172,7 +178,7 @@ template <class Source>
 
   if (!in.ReadVarint(out.header_count)) return false;
   out.headers_at = in.position();
-  if (!SkipHeaders(in, out.header_count, out.end)) return false;
+  if (!SkipHeaders(in, out.header_count, out.end, take_key)) return false;
   return in.position() == out.end;
 }
 

@@ -2,12 +2,14 @@
 #include "protocol/records/validate.h"
 
 #include <algorithm>
+#include <array>
 #include <limits>
 #include <string>
 #include <utility>
 
 #include "protocol/base/big_endian.h"
 #include "protocol/records/compression.h"
+#include "protocol/records/event_headers.h"
 #include "protocol/records/record_layout.h"
 #include "protocol/records/varint.h"
 
@@ -152,6 +154,7 @@ class RecordCheck {
 
   TimestampMs max_timestamp() const { return max_timestamp_; }
   std::int32_t max_timestamp_index() const { return max_timestamp_index_; }
+  std::int32_t event_header_index() const { return event_header_index_; }
 
   Failure TakeFailure() {
     if (errors_.empty()) return std::nullopt;
@@ -172,10 +175,28 @@ class RecordCheck {
   [[gnu::always_inline]] bool TakeNext(Source& in) {
     RecordLayout record;
     // Kafka renumbers records or stores what it gets, by codec; a log must not hold such offsets.
-    if (!ReadRecordLayout(in, record, record_bytes_max_) || record.offset_delta != next_)
+    const auto take_key = [this](Source& from, std::size_t size) {
+      const bool may_be_own =
+          size > 0 && !from.AtEnd() && (from.buffered()[0] | std::byte{0x20}) == std::byte{'g'};
+      return may_be_own ? TakeHeaderKey(from, size) : from.Skip(size);
+    };
+    if (!ReadRecordLayout(in, record, record_bytes_max_, take_key) || record.offset_delta != next_)
       return false;
     Check(next_++, record);
     return true;
+  }
+
+  template <class Source>
+  bool TakeHeaderKey(Source& in, std::size_t size) {
+    std::array<char, 32> key;  // the beginning is enough
+    const std::size_t length = std::min(size, key.size());
+    for (std::size_t i = 0; i < length; ++i) {
+      if (in.AtEnd()) return false;
+      key[i] = static_cast<char>(in.buffered()[0]);
+      in.Skip(1);
+    }
+    if (event_header_index_ < 0 && IsEventHeader({key.data(), length})) event_header_index_ = next_;
+    return in.Skip(size - length);
   }
 
   // The valid records at the front of `bytes`. Returns their size.
@@ -227,6 +248,7 @@ class RecordCheck {
   std::int32_t next_ = 0;  // the index of a record
   TimestampMs max_timestamp_ = kNoTimestamp;
   std::int32_t max_timestamp_index_ = 0;
+  std::int32_t event_header_index_ = -1;
   std::vector<RecordError> errors_;
   bool timestamp_error_ = false;
 };
@@ -311,6 +333,7 @@ ValidationResult ValidateForAppend(const SharedBytes& records_field, const Valid
   }
 
   batch.header = header;
+  batch.event_header_index = check.event_header_index();
   batch.records = records_field.Slice(kHeaderBytes, size - kHeaderBytes);
   const Codec codec = rules.codec.value_or(header.codec());
   if (codec != header.codec()) {

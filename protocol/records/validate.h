@@ -68,7 +68,8 @@ struct ValidatedBatch {
   TimestampMs log_append_time = kNoTimestamp;   // set for LogAppendTime topics
   std::int32_t max_timestamp_offset_delta = 0;  // the first record that has header.max_timestamp
   std::size_t decompressed_bytes = 0;           // 0 without a codec
-  bool rebuilt = false;  // decompressed and compressed again with the topic's codec
+  bool rebuilt = false;                  // decompressed and compressed again with the topic's codec
+  std::int32_t event_header_index = -1;  // the first record with one that IsEventHeader; -1: none
 
   std::size_t size_in_bytes() const { return header.size_in_bytes(); }
 };

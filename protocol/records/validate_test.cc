@@ -127,6 +127,24 @@ TEST(ValidateTest, RecordsMayBeSplitAnywhereInTheStream) {
   }
 }
 
+TEST(ValidateTest, AnEventHeaderIsFoundAnywhereInTheStream) {
+  const auto index_of = [](Codec codec, std::size_t bytes_before, const std::string& name) {
+    const std::string header = Varint(static_cast<std::int32_t>(name.size())) + name + Varint(-1);
+    const std::string records =
+        RawRecord{.value = std::string(bytes_before, 'v')}.Encode() +
+        RawRecord{.offset_delta = 1, .headers = Varint(1) + header}.Encode();
+    return Validate(Packed(codec, 2, records)).value().event_header_index;
+  };
+  for (const Codec codec : kCodecs) {
+    for (const char* const name : {"gneiss.deliver.at", "gneiss.typo", "Gneiss-Expected-Offset"})
+      EXPECT_EQ(index_of(codec, 1, name), 1) << name;
+    for (const char* const name : {"", "g", "group", "gneiss.delay.source"})
+      EXPECT_EQ(index_of(codec, 1, name), -1) << name;
+  }
+  for (std::size_t size = 65'470; size < 65'536; ++size)
+    ASSERT_EQ(index_of(Codec::kLz4, size, "gneiss.expected.offset"), 1) << size;
+}
+
 TEST(ValidateTest, UnusedBitsAreKept) {
   BatchHeader header = TwoRecordHeader();
   header.attributes = 0x180 | kDeleteHorizonBit;

@@ -16,8 +16,27 @@
 #include "server/cluster/migration/seed_quorum.h"
 #include "server/config/event_topics.h"
 #include "server/config/tiering_rules.h"
+#include "server/metadata/metadata_fold.h"
 
 namespace gneiss::server {
+namespace {
+
+// Kafka's controllers would refuse each change of a topic that has an unknown config.
+Result<MetadataImagePtr> WithoutAutoCreatedConfigs(const MetadataImage& image) {
+  MetadataFold fold(image);
+  for (const auto& [resource, configs] : image.all_configs()) {
+    if (!configs.contains(kAutoCreatedConfig)) continue;
+    protocol::ConfigRecord removal;
+    removal.resource_type = std::to_underlying(resource.first);
+    removal.resource_name = resource.second;
+    removal.name = kAutoCreatedConfig;
+    removal.value = std::nullopt;
+    GNEISS_RETURN_IF_ERROR(fold.Apply(image.offset(), removal));
+  }
+  return fold.Publish();
+}
+
+}  // namespace
 
 Status BootstrapFromMetadata(BrokerConfig config,
                              std::vector<std::filesystem::path> kafka_directories) {
@@ -59,6 +78,7 @@ Status ExportMetadata(BrokerConfig config, const std::filesystem::path& to, std:
                                             " has conditional append, delayed delivery or order by "
                                             "key, which need Gneiss controllers: delete it first");
   }
+  GNEISS_ASSIGN_OR_RETURN(log.image, WithoutAutoCreatedConfigs(*log.image));
   log.is_copy = true;
   GNEISS_ASSIGN_OR_RETURN(const RaftSnapshot snapshot, MigrationSnapshot(log));
   std::error_code error;

@@ -257,10 +257,11 @@ ConfigResult<ConfigMap> ReplaceConfigs(const ChangedResource& resource,
   ConfigMap after;
   for (const auto& config : resource.current) {
     const bool is_topic = resource.type == ConfigResourceType::kTopic;
-    if (is_topic ? IsTopicLinkConfig(config.first) || IsEventConfig(config.first) ||
-                       config.first == kRemoteSourceConfig ||
-                       config.first == kRemoteReplacingConfig || config.first == kReplicationConfig
-                 : IsRemoteStateConfig(config.first))
+    if (is_topic
+            ? IsTopicLinkConfig(config.first) || IsEventConfig(config.first) ||
+                  config.first == kRemoteSourceConfig || config.first == kRemoteReplacingConfig ||
+                  config.first == kReplicationConfig || config.first == kAutoCreatedConfig
+            : IsRemoteStateConfig(config.first))
       after.insert(config);
   }
   for (const NamedConfig& config : configs) {

@@ -10,8 +10,9 @@ namespace gneiss::server {
 
 ConfigScope ScopeOfTopicConfig(std::string_view name) {
   if (name.starts_with("gneiss.clone.") || name.starts_with("gneiss.upstream") ||
-      name == "gneiss.remote.epoch" || name == "gneiss.remote.source" ||
-      name == "gneiss.remote.replacing" || name.ends_with(".throttled.replicas"))
+      name == "gneiss.auto.created" || name == "gneiss.remote.epoch" ||
+      name == "gneiss.remote.source" || name == "gneiss.remote.replacing" ||
+      name.ends_with(".throttled.replicas"))
     return ConfigScope::kOneTopic;
   if (name.starts_with("remote.") || name.starts_with("local.retention."))
     return ConfigScope::kTier;

@@ -447,7 +447,8 @@ std::vector<ConfigEntry> DescribeTopicConfigs(const BrokerConfig& broker,
   }
   for (const ConfigKey& key : GneissTopicKeys()) {
     if (!overrides.contains(std::string(key.name)) || key.name == kRemoteEpochConfig ||
-        key.name == kOwnRetentionConfig || key.name == kReplicationConfig)
+        key.name == kOwnRetentionConfig || key.name == kReplicationConfig ||
+        key.name == kAutoCreatedConfig)
       continue;
     entries.push_back(MakeEntry(key, TopicSynonyms(key, layers, overrides)));
   }

@@ -33,9 +33,16 @@ EventConfig ReadEventConfig(const ConfigMap& configs) {
       target != configs.end() || IsTrueIn(configs, kConditionalAppendConfig);
   EventConfig config{.key_order = IsTrueIn(configs, kShareKeyOrderConfig)};
   config.is_any_set = has_conditions || config.key_order;
-  if (!has_conditions || ReadTopicLink(configs).IsCopy()) return config;
+  const TopicLink link = ReadTopicLink(configs);
+  if (link.IsCopy()) return config;
+  // Upstream may act on the headers of a forwarded topic.
+  const bool is_strict_by_default = has_conditions || (IsTrueIn(configs, kAutoCreatedConfig) &&
+                                                       link.mode != UpstreamMode::kForward);
+  config.has_strict_headers = configs.contains(kStrictHeadersConfig)
+                                  ? IsTrueIn(configs, kStrictHeadersConfig)
+                                  : is_strict_by_default;
+  if (!has_conditions) return config;
   config.has_conditions = true;
-  config.has_strict_headers = IsTrueIn(configs, kStrictHeadersConfig);
   if (target != configs.end()) config.delay_target = std::string(Trim(target->second));
   return config;
 }

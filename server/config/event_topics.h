@@ -17,7 +17,10 @@ inline constexpr char kShareKeyOrderConfig[] = "gneiss.share.key.order";
 // Written by the controller, and not described: the topic inherits no default that removes records.
 // Conditional topics of 0.5.0 lack it.
 inline constexpr char kOwnRetentionConfig[] = "gneiss.conditional.own.retention";
-// This one may change.
+// Likewise hidden: no CreateTopics request of a client has made the topic. Tools that copy a
+// topic's described configs to another cluster would fail on it.
+inline constexpr char kAutoCreatedConfig[] = "gneiss.auto.created";
+// This one may change. It is on by default for conditional, delay and auto-created topics.
 inline constexpr char kStrictHeadersConfig[] = "gneiss.strict.headers";
 
 inline bool IsEventConfig(std::string_view name) {

@@ -20,10 +20,12 @@
 #include "server/base/burst_log.h"
 #include "server/base/text.h"
 #include "server/cluster/controller/controller.h"
+#include "server/cluster/controller/create_topics_plan.h"
 #include "server/cluster/controller/deleted_names.h"
 #include "server/cluster/controller/internal_topics.h"
 #include "server/cluster/controller/plan.h"
 #include "server/cluster/controller/topic_name.h"
+#include "server/config/event_topics.h"
 #include "server/handlers/common/from_client.h"
 #include "server/handlers/common/linked_creation.h"
 #include "server/handlers/common/loop_share.h"
@@ -318,6 +320,8 @@ MetadataResponse DescribeCluster(const RequestContext& ctx, const KnownBrokers& 
 // it the topic stays unknown, and it will ask again.
 boost::asio::awaitable<void> CreateUnknown(RequestContext& ctx, std::vector<std::string> names) {
   Broker& broker = ctx.broker();
+  const bool marks_topics =
+      !broker.config().quorum || KnowsAutoCreatedConfig(*broker.metadata().image());
   protocol::CreateTopicsRequest request;
   for (std::string& name : names) {
     if (IsInternalTopic(name)) {
@@ -330,6 +334,7 @@ boost::asio::awaitable<void> CreateUnknown(RequestContext& ctx, std::vector<std:
     topic.name = std::move(name);
     topic.num_partitions = -1;  // the broker's defaults
     topic.replication_factor = -1;
+    if (marks_topics) topic.configs.push_back({kAutoCreatedConfig, "true"});
   }
   if (request.topics.empty()) co_return;
   MutationQuota quota = MutationQuotaOf(ctx, 0);

@@ -425,6 +425,7 @@ std::shared_ptr<Appends> BeginAppends(RequestContext& ctx, const ProduceRequest&
                                       std::vector<Batch>& batches,
                                       std::optional<ReplicaWait>& wait) {
   DropRefused(batches);
+  RefuseIgnoredHeaders(ctx, batches);
   if (!HoldForLogDirs(ctx, batches)) {
     CloseForStalledLogDir(ctx, batches);
     return Appends::Create(0);

@@ -111,8 +111,8 @@ void ReportIneffectiveHeader(const RequestContext& ctx, ProduceBatch& batch,
                              const std::string& why) {
   if (std::exchange(batch.has_ineffective_header, true)) return;  // before it had to wait
   batch.partition->traffic->ineffective_header_batches.Add(1);
-  LOG_EVERY_T(WARNING, 10) << "a header has no effect, and " << kStrictHeadersConfig
-                           << "=true would refuse it partition=" << batch.partition->tp
+  LOG_EVERY_T(WARNING, 10) << "a header has no effect, and is stored because of "
+                           << kStrictHeadersConfig << "=false partition=" << batch.partition->tp
                            << " client_id=" << Quotable(ctx.client_id()) << ": " << why;
 }
 
@@ -235,6 +235,20 @@ asio::awaitable<bool> PrepareConditions(RequestContext& ctx, std::int32_t timeou
   }
   std::erase_if(batches, [](const ProduceBatch& batch) { return batch.answer->error_code != 0; });
   co_return true;
+}
+
+void RefuseIgnoredHeaders(const RequestContext& ctx, std::vector<ProduceBatch>& batches) {
+  std::erase_if(batches, [&ctx](ProduceBatch& batch) {
+    const std::int32_t index = (*batch.validated)->event_header_index;
+    if (index < 0 || HasConditions(batch) || !batch.partition->config->events.has_strict_headers ||
+        ctx.origin() == RequestOrigin::kBroker)
+      return false;
+    RefuseMisuse(ctx, batch, index,
+                 "this ordinary topic would ignore the record's gneiss.* header: create it with "
+                 "gneiss.conditional.append or gneiss.delay.target, or set "
+                 "gneiss.strict.headers=false to store such headers");
+    return true;
+  });
 }
 
 bool FinishConditions(RequestContext& ctx, std::vector<ProduceBatch>& batches) {

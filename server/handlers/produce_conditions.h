@@ -24,6 +24,10 @@ boost::asio::awaitable<bool> PrepareConditions(RequestContext& ctx, std::int32_t
 // nothing. REQUIRES: all were validated on the loop.
 bool PrepareConditionsOnLoop(const RequestContext& ctx, std::vector<ProduceBatch>& batches);
 
+// Answers and removes the batches with a condition or a timer that their topic would ignore, if it
+// has strict headers. REQUIRES: all have passed validation.
+void RefuseIgnoredHeaders(const RequestContext& ctx, std::vector<ProduceBatch>& batches);
+
 // Right after the appends: puts conflicts into the response, and releases the keys. False: the
 // connection closes, and its next request must not begin.
 bool FinishConditions(RequestContext& ctx, std::vector<ProduceBatch>& batches);

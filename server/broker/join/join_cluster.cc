@@ -22,6 +22,7 @@
 #include "server/base/text.h"
 #include "server/broker/join/group_move.h"
 #include "server/broker/join/own_retention.h"
+#include "server/cluster/controller/create_topics_plan.h"
 #include "server/cluster/controller/features.h"
 #include "server/cluster/controller/join_state.h"
 #include "server/cluster/controller/link_configs.h"
@@ -319,6 +320,7 @@ client::CreateTopics::Topic Joining::RequestFor(const TopicImage& topic, const C
   // Its one replica here was no choice.
   settings.try_emplace(kReplicationConfig, kUnconfirmedReplication);
   if (!HasDefaultReplication(cluster)) settings.erase(kReplicationConfig);
+  if (!KnowsAutoCreatedConfig(cluster)) settings.erase(kAutoCreatedConfig);
   for (const auto& inherited : retention) {
     if (!EventTopicDefault(settings, inherited.first)) settings.insert(inherited);  // its own win
   }

@@ -401,4 +401,14 @@ Plan<protocol::CreateTopicsResponse> PlanCreateTopics(
   return plan;
 }
 
+bool KnowsAutoCreatedConfig(const MetadataImage& cluster) {
+  const auto all_have = [](const auto& nodes, std::int16_t level) {
+    return std::ranges::all_of(nodes, [level](const auto& entry) {
+      return SupportedRange(entry.second, kEventsFeature).max >= level;
+    });
+  };
+  return !cluster.controllers().empty() && all_have(cluster.controllers(), kAutoCreatedLevel) &&
+         all_have(cluster.brokers(), 1);
+}
+
 }  // namespace gneiss::server

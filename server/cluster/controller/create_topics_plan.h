@@ -14,4 +14,7 @@ Plan<protocol::CreateTopicsResponse> PlanCreateTopics(const MetadataImage& image
                                                       const PlanContext& context,
                                                       const protocol::CreateTopicsRequest& request);
 
+// Whether all nodes of a cluster take kAutoCreatedConfig. Kafka's refuse an unknown config.
+bool KnowsAutoCreatedConfig(const MetadataImage& cluster);
+
 }  // namespace gneiss::server

@@ -76,6 +76,8 @@ inline constexpr std::string_view kUncleanRecoveryFeature = "gneiss.unclean.reco
 
 // Never finalized. A broker that registers it enforces the configs of server/config/event_topics.h.
 inline constexpr std::string_view kEventsFeature = "gneiss.events";
+// A controller that registers this level knows kAutoCreatedConfig.
+inline constexpr std::int16_t kAutoCreatedLevel = 2;
 
 inline Feature DefaultReplicationFeature(const BrokerConfig& config) {
   const auto stated = config.static_values.find(kMinIsrConfig);

@@ -33,7 +33,7 @@ std::vector<protocol::ControllerRegistrationRequest::Feature> ControllerFeatures
     features.push_back({std::string(feature.name), feature.min, feature.max});
   }
   features.push_back({std::string(kUncleanRecoveryFeature), 0, 1});
-  features.push_back({std::string(kEventsFeature), 0, 1});
+  features.push_back({std::string(kEventsFeature), 0, kAutoCreatedLevel});
   return features;
 }
 
