@@ -31,7 +31,7 @@ FOLDERS = {
     "server": "startup commands controller_server proxy_server broker net/dispatch config",
     "server/startup":
         "commands commands/container controller_server proxy_server broker remote upstream/client "
-        "net/client net security config metadata",
+        "registry/rest net/client net security config metadata",
     "server/commands":
         "commands/container seed set_aside backup remote cluster/controller net/client/calls "
         "broker admin cluster/member net/client net/http security config metadata engine/format "

@@ -73,6 +73,7 @@ compat_suite(tiered 25 SANITIZED PART backup ARGUMENTS test_backup)
 compat_suite(security 40 PART short ARGUMENTS test_clients.LibrdkafkaTest test_page)
 compat_suite(security 30 PART requests ARGUMENTS
   test_authorization test_sasl test_oauth test_tls test_http test_exposure test_client_files)
+compat_suite(security 25 SANITIZED PART doors ARGUMENTS test_revocation test_start_checks)
 
 compat_suite(java 120 LONG PART older ARGUMENTS 2.8.2 3.9.1)
 compat_suite(console-tools 100 LONG PART kafka ENVIRONMENT COMPAT_TOOLS=kafka)

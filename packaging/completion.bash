@@ -12,7 +12,7 @@ _gneiss() {
     return
   fi
   for candidate in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
-    case $candidate in run | container | health | snapshot | flush | repair | set-aside | export-metadata) command=$candidate ;; esac
+    case $candidate in run | container | check-config | health | snapshot | flush | repair | set-aside | export-metadata) command=$candidate ;; esac
   done
   case $word in
     --*=*) ;;
@@ -24,7 +24,7 @@ _gneiss() {
       ;;
     *)
       if ((COMP_CWORD == 1)); then
-        mapfile -t COMPREPLY < <(compgen -W "run container health snapshot flush repair set-aside export-metadata help version $tools" -- "$word")
+        mapfile -t COMPREPLY < <(compgen -W "run container check-config health snapshot flush repair set-aside export-metadata help version $tools" -- "$word")
       fi
       ;;
   esac

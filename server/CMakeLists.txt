@@ -76,7 +76,8 @@ gneiss_library(gneiss_command_line COLD
   SOURCES commands/arguments.cc commands/flags.cc commands/one_line_log.cc commands/tool_command.cc
   DEPS gneiss_server gflags)
 # A program's own objects are linked first, so none of them may be cold.
-gneiss_library(gneiss_main COLD SOURCES main.cc startup/start_checks.cc
+gneiss_library(gneiss_main COLD
+  SOURCES main.cc startup/check_config.cc startup/start_checks.cc startup/upgrade_notes.cc
   DEPS gneiss_command_line gneiss_proxy gneiss_server)
 add_executable(gneiss optimized_string.cc)
 target_link_libraries(gneiss PRIVATE gneiss_main)

@@ -55,6 +55,7 @@
 #include "server/controller_server/join_listener.h"
 #include "server/net/dispatch/api_table_text.h"
 #include "server/proxy_server/proxy_server.h"
+#include "server/startup/check_config.h"
 #include "server/startup/start_checks.h"
 
 namespace gneiss::server {
@@ -391,7 +392,7 @@ bool LogsAsJson(const CommandLine& line) {
   const bool serves = line.command == CommandLine::Command::kRun ||
                       line.command == CommandLine::Command::kContainer;
   const auto format = line.properties.find(std::string(kLogFormatKey.name));
-  return serves && format != line.properties.end() &&
+  return serves && !line.only_checks && format != line.properties.end() &&
          EqualsIgnoringCase(Trim(format->second), "json");
 }
 
@@ -423,8 +424,8 @@ int Main(int argc, char** argv) {
   }
   if (line->found && IsStandaloneVoter(Properties(line->properties)))
     line->properties[kQuorumEnableKey] = "true";
-  Result<ParsedBrokerConfig> parsed =
-      line->standalone ? ParseBrokerConfig(line->properties) : ParseNodeConfig(line->properties);
+  if (line->only_checks) return CheckConfig(*line, std::cout) ? EXIT_SUCCESS : EXIT_FAILURE;
+  Result<ParsedBrokerConfig> parsed = ParseSettingsOf(*line);
   if (!parsed) return Refuse(parsed.error());
   if (line->command == CommandLine::Command::kHealth) {
     const Status healthy = CheckHealthOf(parsed->config, *line);

@@ -15,7 +15,7 @@ if [ $# -eq 0 ]; then
     *run_kafka.py*) ;;
     *) set -- "$@" test_security test_page test_admin_tools \
       test_authorization test_sasl test_oauth test_tls test_http test_exposure test_client_files \
-      test_token_endpoint ;;
+      test_token_endpoint test_revocation test_start_checks ;;
   esac
 fi
 exec "$python" -m harness.unit "$@"

@@ -18,6 +18,17 @@
 
 namespace gneiss::server {
 
+Status CheckConsoleHasLogin(const BrokerConfig& config, const HttpSecurity& security) {
+  if (ReadConsoleConfig(config.static_values).access == ConsoleAccess::kLogin &&
+      !security.demands_login()) {
+    return Fail(
+        Errc::kInvalidArgument,
+        "console.access=login: the HTTP port has no authentication; add HTTP:SASL_SSL or "
+        "HTTP:SASL_PLAINTEXT to listener.security.protocol.map, or require client certificates");
+  }
+  return {};
+}
+
 AdminServer::AdminServer(Parts parts) : parts_(std::move(parts)) {}
 
 AdminServer::~AdminServer() = default;
@@ -77,12 +88,7 @@ Status AdminServer::AddConsole(const std::string& host, HttpServerOptions& optio
   if ((parts_.broker == nullptr && !parts_.add_guarded_routes) ||
       config.access == ConsoleAccess::kOff)
     return {};
-  if (config.access == ConsoleAccess::kLogin && !security_->demands_login()) {
-    return Fail(
-        Errc::kInvalidArgument,
-        "console.access=login: the HTTP port has no authentication; add HTTP:SASL_SSL or "
-        "HTTP:SASL_PLAINTEXT to listener.security.protocol.map, or require client certificates");
-  }
+  GNEISS_RETURN_IF_ERROR(CheckConsoleHasLogin(parts_.config, *security_));
   auto is_secured = [this] {
     return parts_.config.authorizer.enabled || security_->demands_login() ||
            parts_.upstream_authenticates || ListenersAuthenticate();

@@ -26,6 +26,9 @@ class RequestSender;
 class RestServer;
 class SchemaRegistry;
 
+// console.access=login needs authentication on the HTTP port.
+Status CheckConsoleHasLogin(const BrokerConfig& config, const HttpSecurity& security);
+
 // AdminServer serves a node's pages for operators, at --http_address and on the control socket,
 // and the Schema Registry's REST API.
 // Threads: the Start functions, OpenControlSocket and Stop the owner's; the rest any.

@@ -12,6 +12,8 @@ namespace gneiss::server {
 // sentence that says what to set.
 Status CheckBootstrapAccess(const BrokerConfig& config, const ConfigMap& settings,
                             const MetadataImage& image);
+// The same for a new data directory, which gets the config's first users.
+Status CheckFirstAccess(const BrokerConfig& config);
 
 // Refuses a node that has a login, and would ignore the stored ACLs.
 Status CheckAclsAreEnforced(const BrokerConfig& config, const MetadataImage& image);

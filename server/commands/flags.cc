@@ -111,16 +111,17 @@ struct CommandInfo {
 
 const std::vector<CommandInfo>& Commands() {
   using enum CommandLine::Command;
+  static const auto& start_flags = *new std::vector<const char*>{
+      "data_dir",     "listeners",   "config",    "set",        "add_scram",   "add_scram_file",
+      "http_address", "event_loops", "seed",      "from",       "scratch_dir", "cluster_id",
+      "join",         "standalone",  "found",     "found_from", "restore",     "restore_topics",
+      "upstream",     "proxy",       "take_over", "as_kafka",   "faults",      "print_api_table"};
   static const auto& commands = *new std::vector<CommandInfo>{
-      {"run",
-       kRun,
-       "[run] [FILE.properties]  start a broker",
-       {"data_dir",  "listeners",      "config",       "set",
-        "add_scram", "add_scram_file", "http_address", "event_loops",
-        "seed",      "from",           "scratch_dir",  "cluster_id",
-        "join",      "standalone",     "found",        "found_from",
-        "restore",   "restore_topics", "upstream",     "proxy",
-        "take_over", "as_kafka",       "faults",       "print_api_table"}},
+      {"run", kRun, "[run] [FILE.properties]  start a broker", start_flags},
+      {"check-config", kRun,
+       "check-config FILE|container  say what a start would refuse or do differently; changes "
+       "nothing",
+       start_flags},
       {"container",
        kContainer,
        "container                start it with the settings of KAFKA_... variables, as in an image",
@@ -228,12 +229,13 @@ std::unexpected<Error> UnknownCommand(const std::string& word, std::string_view 
   std::vector<std::string_view> names(std::begin(kToolNames), std::end(kToolNames));
   for (const CommandInfo& one : Commands()) names.push_back(one.name);
   const std::string_view nearest = NearestName(word, names);
-  return Fail(Errc::kInvalidArgument,
-              "unknown command " + quoted + "; " +
-                  (nearest.empty() ? "" : "did you mean " + std::string(nearest) + "? ") +
-                  "There are run, container, health, snapshot, flush, repair, set-aside and "
-                  "export-metadata, "
-                  "see gneiss --help");
+  return Fail(
+      Errc::kInvalidArgument,
+      "unknown command " + quoted + "; " +
+          (nearest.empty() ? "" : "did you mean " + std::string(nearest) + "? ") +
+          "There are run, container, check-config, health, snapshot, flush, repair, set-aside and "
+          "export-metadata, "
+          "see gneiss --help");
 }
 
 // `gneiss [COMMAND] [server.properties]`, the file as Kafka's start script takes it. Help and the
@@ -253,6 +255,11 @@ Status ReadWords(Arguments& arguments, CommandLine& line) {
   if (std::erase(words, "help") > 0) arguments.help = true;  // `gneiss snapshot help`
   if (command == nullptr) command = &Commands().front();
   line.command = command->command;
+  line.only_checks = command->name == "check-config";
+  if (line.only_checks && !words.empty() && words.front() == "container") {
+    line.command = CommandLine::Command::kContainer;
+    words.erase(words.begin());
+  }
   if (arguments.help || gflags::GetCommandLineFlagInfoOrDie("help").current_value == "true") {
     PrintHelp(*command);
     std::exit(EXIT_SUCCESS);
@@ -274,7 +281,8 @@ Status ReadWords(Arguments& arguments, CommandLine& line) {
   if (FLAGS_read_data || FLAGS_json || WasGiven("max_age"))
     return Fail(Errc::kInvalidArgument,
                 "--read_data, --max_age and --json are only valid with backup");
-  if (!words.empty() && IsPropertiesFile(words.front()) && FLAGS_config.empty()) {
+  if (!words.empty() && (line.only_checks || IsPropertiesFile(words.front())) &&
+      FLAGS_config.empty()) {
     FLAGS_config = words.front();
     words.erase(words.begin());
   }
@@ -457,8 +465,9 @@ Status AddImageSettings(const ConfigMap& environment, const ConfigMap& overrides
   const std::chrono::seconds command_timeout(is_health_check ? 2 : 300);
   GNEISS_ASSIGN_OR_RETURN(const ConfigMap variables,
                           ResolveImageVariables(environment, command_timeout));
-  GNEISS_ASSIGN_OR_RETURN(line.properties, is_health_check ? ContainerSettings(variables)
-                                                           : SetUpContainer(variables, notes));
+  GNEISS_ASSIGN_OR_RETURN(line.properties, is_health_check || line.only_checks
+                                               ? ContainerSettings(variables)
+                                               : SetUpContainer(variables, notes));
   if (is_health_check) return {};
   ConfigMap in_effect = overrides;
   in_effect.insert(line.properties.begin(), line.properties.end());
@@ -492,6 +501,9 @@ Result<CommandLine> ParseCommandLine(int argc, char** argv, std::ostream& notes)
   gflags::ParseCommandLineNonHelpFlags(&count, &flags, true);
   GNEISS_RETURN_IF_ERROR(ReadWords(arguments, line));
   gflags::HandleCommandLineHelpFlags();
+  if (line.only_checks && argc == 2)
+    return Fail(Errc::kInvalidArgument,
+                "check-config: give the settings file, or the start's flags");
   const ConfigMap& settings = arguments.settings;
   line.scram_users = std::move(arguments.scram_users);
 

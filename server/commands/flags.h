@@ -32,6 +32,7 @@ struct CommandLine {
   };
 
   Command command = Command::kRun;
+  bool only_checks = false;  // check-config: the node of kRun or kContainer is not started
   // Kafka's property names: the file of --config, overridden by --set, overridden by the flags.
   ConfigMap properties;
   std::vector<ScramUser> scram_users;  // of --add_scram

@@ -46,17 +46,6 @@ Status CheckSomeListenerIsOpen(const ConfigMap& values, const BrokerConfig& conf
   return WrongSetting(closed_by, "0", "it must not be 0 for every listener, or nobody can connect");
 }
 
-// The rules between several settings are in broker_rules.h.
-Status CheckValues(const ConfigMap& values) {
-  for (const auto& [name, value] : values) {
-    if (const std::string why = WhyRefused(BrokerKeyOf(name), value); !why.empty()) {
-      return WrongSetting(name, value, why);
-    }
-    GNEISS_RETURN_IF_ERROR(CheckSecuritySetting(name, value));
-  }
-  return {};
-}
-
 Status CheckTogether(const ConfigMap& values) {
   return CheckBrokerRules([&values](std::string_view name) {
     const auto it = values.find(std::string(name));
@@ -268,6 +257,18 @@ void FillStaticValues(const ConfigMap& properties, BrokerConfig& config) {
 
 }  // namespace
 
+// The rules between several settings are in broker_rules.h.
+std::vector<Error> WrongValues(const ConfigMap& values) {
+  std::vector<Error> errors;
+  for (const auto& [name, value] : values) {
+    const std::string why = WhyRefused(BrokerKeyOf(name), value);
+    const Status valid =
+        why.empty() ? CheckSecuritySetting(name, value) : WrongSetting(name, value, why);
+    if (!valid) errors.push_back(valid.error());
+  }
+  return errors;
+}
+
 void ReadDynamicSettings(const ConfigMap& values, BrokerConfig& config) {
   const Properties properties(values);
   ReadListenerLimits(values, config);
@@ -291,7 +292,7 @@ Result<ParsedBrokerConfig> ParseBrokerConfig(const ConfigMap& given) {
   ParsedBrokerConfig parsed;
   parsed.warnings = SettingHints(properties);
   const Properties values(properties);
-  GNEISS_RETURN_IF_ERROR(CheckValues(properties));
+  if (const auto wrong = WrongValues(properties); !wrong.empty()) return std::unexpected(wrong[0]);
   GNEISS_RETURN_IF_ERROR(ReadIdentity(values, parsed.config));
   GNEISS_RETURN_IF_ERROR(CheckServed(values, parsed.config.node_id));
   GNEISS_ASSIGN_OR_RETURN(parsed.config.authorizer, ParseAuthorizerConfig(values));

@@ -20,6 +20,10 @@ struct ParsedBrokerConfig {
 // yet (cluster mode, TLS, SASL).
 Result<ParsedBrokerConfig> ParseBrokerConfig(const ConfigMap& given);
 
+// The part of it that examines each value alone, with all errors instead of the first. `values`
+// have passed ResolveVariables.
+std::vector<Error> WrongValues(const ConfigMap& values);
+
 // Reads those settings that may change while the broker runs, and that it acts on, out of `values`,
 // which have been checked; what they lack stays as it is in `config`.
 void ReadDynamicSettings(const ConfigMap& values, BrokerConfig& config);

@@ -72,6 +72,13 @@ RaftOptions RaftOptionsOf(const BrokerConfig& config, const ControllerDirectory&
   return options;
 }
 
+// The first batch of a cluster has the features and the first SCRAM users.
+bool HasBootstrapRecords(const MetadataImage& image) {
+  return image.FeatureLevel(kMetadataVersionFeature) > 0;
+}
+
+}  // namespace
+
 Status CheckBootstrapFeatures(const ControllerConfig& controller) {
   const std::vector<Feature> supported = QuorumFeatures();
   for (const auto& [name, level] : controller.bootstrap_features) {
@@ -87,12 +94,16 @@ Status CheckBootstrapFeatures(const ControllerConfig& controller) {
   return {};
 }
 
-// The first batch of a cluster has the features and the first SCRAM users.
-bool HasBootstrapRecords(const MetadataImage& image) {
-  return image.FeatureLevel(kMetadataVersionFeature) > 0;
+Status CheckNewVotersCanAuthenticate(const BrokerConfig& config) {
+  if (!config.first_scram_users.empty() ||
+      !TakeOnlyScramUsers({config.controller->listeners.front()}, config.static_values)) {
+    return {};
+  }
+  return Fail(Errc::kInvalidArgument,
+              "no node could authenticate: the controller listener requires SCRAM, and this "
+              "controller has no users yet; add that of the nodes with "
+              "--add_scram='SCRAM-SHA-256=[name=NAME,password=PASSWORD]'");
 }
-
-}  // namespace
 
 Result<std::unique_ptr<ControllerServer>> ControllerServer::Start(ControllerServerOptions options) {
   GNEISS_RETURN_IF_ERROR(engine::CheckDescriptors(1, engine::DescriptorLimit()));
@@ -103,7 +114,8 @@ Result<std::unique_ptr<ControllerServer>> ControllerServer::Start(ControllerServ
   GNEISS_ASSIGN_OR_RETURN(self->directory_,
                           OpenControllerDirectory(self->config_, options.standalone_data));
   GNEISS_RETURN_IF_ERROR(self->OpenQuorum(std::move(options.on_failure)));
-  GNEISS_RETURN_IF_ERROR(self->CheckVotersCanAuthenticate());
+  if (!HasBootstrapRecords(*self->controller_->image()))
+    GNEISS_RETURN_IF_ERROR(CheckNewVotersCanAuthenticate(self->config_));
   self->LoadBrokerCheckpoint();
   GNEISS_RETURN_IF_ERROR(self->Serve());
   return self;
@@ -196,17 +208,6 @@ Status ControllerServer::OpenQuorum(RaftService::FailureHandler on_failure) {
           std::exchange(on_failure, nullptr)(enforced.error());
       });
   return controller_->Start();
-}
-
-Status ControllerServer::CheckVotersCanAuthenticate() const {
-  if (HasBootstrapRecords(*controller_->image()) || !config_.first_scram_users.empty() ||
-      !TakeOnlyScramUsers({config_.controller->listeners.front()}, config_.static_values)) {
-    return {};
-  }
-  return Fail(Errc::kInvalidArgument,
-              "no node could authenticate: the controller listener requires SCRAM, and this "
-              "controller has no users yet; add that of the nodes with "
-              "--add_scram='SCRAM-SHA-256=[name=NAME,password=PASSWORD]'");
 }
 
 void ControllerServer::LoadBrokerCheckpoint() {

@@ -70,7 +70,6 @@ class ControllerServer final : public ApiServer, public ColocatedController {
   ScramAccounts Accounts();
   Status Bind();
   Status OpenQuorum(RaftService::FailureHandler on_failure);
-  Status CheckVotersCanAuthenticate() const;
   void LoadBrokerCheckpoint();
   Status Serve();
   PageSources Sources();
@@ -98,6 +97,10 @@ class ControllerServer final : public ApiServer, public ColocatedController {
   AdminServer admin_;
   bool serving_ = false;
 };
+
+// Two checks of a start. The second is for a controller that has no metadata log yet.
+Status CheckBootstrapFeatures(const ControllerConfig& controller);
+Status CheckNewVotersCanAuthenticate(const BrokerConfig& config);
 
 // REQUIRES: the request came by a controller listener.
 inline ControllerServer& ControllerServerOf(const RequestContext& ctx) {

@@ -60,6 +60,16 @@ void WarnOfIgnoredClientAuth(const ListenerSettings& settings) {
 
 }  // namespace
 
+Status LoadFaultsFile(const ProxyConfig& config, FaultRules& rules) {
+  const std::string& path = config.faults_file;
+  if (path.empty()) return {};
+  const Result<std::string> bytes = ReadFileBytes(path);
+  if (!bytes) return WrongSetting(kFaultsFileKey, path, "the file cannot be read");
+  const Status loaded = rules.Load(*bytes, FaultRules::Update::kReplace);
+  if (!loaded) return WrongSetting(kFaultsFileKey, path, loaded.error().detail);
+  return {};
+}
+
 Result<std::unique_ptr<ProxyServer>> ProxyServer::Start(ProxyOptions options) {
   GNEISS_ASSIGN_OR_RETURN(ProxyConfig config, ReadProxyConfig(options.config));
   std::unique_ptr<ProxyServer> self(new ProxyServer(std::move(options), std::move(config)));
@@ -154,12 +164,7 @@ AdminServer::Parts ProxyServer::AdminParts(std::string address) {
 }
 
 Status ProxyServer::EnableFaults() {
-  if (const std::string& path = config_.faults_file; !path.empty()) {
-    const Result<std::string> bytes = ReadFileBytes(path);
-    if (!bytes) return WrongSetting(kFaultsFileKey, path, "the file cannot be read");
-    const Status loaded = faults_.Load(*bytes, FaultRules::Update::kReplace);
-    if (!loaded) return WrongSetting(kFaultsFileKey, path, loaded.error().detail);
-  }
+  GNEISS_RETURN_IF_ERROR(LoadFaultsFile(config_, faults_));
   LOG(WARNING) << "proxy: fault injection is on; use this proxy only for tests";
   services_.faults = &faults_;
   return {};

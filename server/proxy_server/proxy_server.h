@@ -20,6 +20,9 @@ struct ProxyOptions {
   std::string http_address{};
 };
 
+// Loads upstream.proxy.faults.file, if it is set.
+Status LoadFaultsFile(const ProxyConfig& config, FaultRules& rules);
+
 // ProxyServer is `gneiss --proxy`: see docs/proxy.md. It has no engine and no data directory.
 // Threads: the owner's.
 class ProxyServer {

@@ -44,6 +44,10 @@ Status CheckFlagsFitSettings(const BrokerConfig& config, const CommandLine& line
 
 }  // namespace
 
+Result<ParsedBrokerConfig> ParseSettingsOf(const CommandLine& line) {
+  return line.standalone ? ParseBrokerConfig(line.properties) : ParseNodeConfig(line.properties);
+}
+
 void ApplyCommandLine(const CommandLine& line, BrokerConfig& config) {
   config.first_scram_users = line.scram_users;
   if (!line.first_cluster_id.empty()) config.first_cluster_id = line.first_cluster_id;

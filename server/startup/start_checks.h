@@ -6,8 +6,12 @@
 #include "protocol/base/result.h"
 #include "server/commands/flags.h"
 #include "server/config/broker_config.h"
+#include "server/config/broker_config_parser.h"
 
 namespace gneiss::server {
+
+// The settings of the file and the flags, with what `kafka-storage format` has left.
+Result<ParsedBrokerConfig> ParseSettingsOf(const CommandLine& line);
 
 // Adds what the flags and the container say to the parsed settings.
 void ApplyCommandLine(const CommandLine& line, BrokerConfig& config);

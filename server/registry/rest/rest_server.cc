@@ -27,20 +27,27 @@ constexpr char kRegistryLoginHint[] =
 RestServer::RestServer(Parts parts) : parts_(std::move(parts)) {}
 
 Result<std::unique_ptr<RestServer>> RestServer::Start(Parts parts) {
-  parts.security.listener_name = kRegistryListener;
-  parts.security.requires_tls = parts.uses_tls;
   std::unique_ptr<RestServer> rest(new RestServer(std::move(parts)));
   GNEISS_RETURN_IF_ERROR(rest->Listen());
   return rest;
 }
 
-Status RestServer::Listen() {
-  GNEISS_ASSIGN_OR_RETURN(security_, HttpSecurity::Read(parts_.security));
-  if (!parts_.uses_tls && security_->tls() != nullptr) {
+Result<std::unique_ptr<HttpSecurity>> RestServer::ReadSecurity(HttpSecurity::Parts parts,
+                                                               const RegistryListener& listener) {
+  parts.listener_name = kRegistryListener;
+  parts.requires_tls = listener.uses_tls;
+  GNEISS_ASSIGN_OR_RETURN(auto security, HttpSecurity::Read(std::move(parts)));
+  if (!listener.uses_tls && security->tls() != nullptr) {
     return Fail(Errc::kInvalidArgument,
                 "the URL has http://, but listener.security.protocol.map gives REGISTRY a protocol "
                 "with TLS: use https://");
   }
+  return security;
+}
+
+Status RestServer::Listen() {
+  GNEISS_ASSIGN_OR_RETURN(
+      security_, ReadSecurity(parts_.security, {.address = {}, .uses_tls = parts_.uses_tls}));
   LOG_IF(WARNING, !security_->demands_login() && !security_->AdmitsAnonymous({.is_local = true}))
       << kRegistryLoginHint;
   HttpServerOptions options{.address = parts_.address,

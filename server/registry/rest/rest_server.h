@@ -10,6 +10,7 @@
 
 #include "server/net/http/http_security.h"
 #include "server/net/http/http_server.h"
+#include "server/registry/service/registry_config.h"
 
 namespace gneiss::registry {
 struct RestRoute;
@@ -39,6 +40,10 @@ class RestServer {
   // Serves when it returns. An error is a sentence for an operator.
   // REQUIRES: the metadata is loaded.
   static Result<std::unique_ptr<RestServer>> Start(Parts parts);
+
+  // The part of it that opens no port.
+  static Result<std::unique_ptr<HttpSecurity>> ReadSecurity(HttpSecurity::Parts parts,
+                                                            const RegistryListener& listener);
 
   void Stop() { http_.reset(); }  // waits for running handlers
 
