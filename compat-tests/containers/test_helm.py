@@ -52,6 +52,7 @@ class ChartTest(ExchangeCase):
         self.values: dict[str, Any] = {
             "minReadySeconds": 0,  # readiness alone has to keep the ISRs
             "config": {"offsets.topic.num.partitions": 3, "group.initial.rebalance.delay.ms": 0},
+            "sasl": {"enabled": False},
             "external": {
                 "type": "LoadBalancer",
                 "host": HOST,
@@ -375,10 +376,13 @@ class ChartTest(ExchangeCase):
         page = (image.ROOT / "docs" / "kubernetes-bitnami.md").read_text()
         old = f"old-gneiss-0.old-gneiss-headless.{self.space.name}.svc.cluster.local:9092"
         (example,) = re.findall(r"(?s)```yaml\n(.*?)```", page)
+        self.use_sasl()
         self.deploy(**yaml.safe_load(example.replace("kafka:9092", old)))
         self.wait_until(lambda: "orders" in self.admin("topics --list"), "the mirror")
         self.admin("configs --alter --topic orders --add-config gneiss.upstream=promote")
         describe = "configs --describe --topic orders"
         self.wait_until(lambda: "gneiss.upstream=none" in self.admin(describe), "the promotion")
         self.space.run("helm", "uninstall", "old")
-        self.assertEqual(read_partitions(self.bootstrap, "orders", 1), {0: [(0, b"first")]})
+        self.assertEqual(
+            read_partitions(self.bootstrap, "orders", 1, self.security), {0: [(0, b"first")]}
+        )

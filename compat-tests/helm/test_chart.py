@@ -12,10 +12,12 @@ import yaml
 from harness.control_plane import CHART, CommandError, ControlPlane, Namespace, Values, helm_offline
 
 SASL = {"sasl": {"secret": "passwords", "users": ["admin", "alice"]}}
+OPEN = {"sasl": {"enabled": False}}
 TLS = {"tls": {"secret": "certificate"}}
 MONITOR = {"podMonitor": {"enabled": True, "secret": "scraper", "labels": {"team": "a"}}}
 ZONE = "topology.kubernetes.io/zone"
 SINGLE: Values = {
+    **OPEN,
     "replicas": 1,
     "controllers": 1,
     "persistence": {"enabled": False},
@@ -36,6 +38,7 @@ EVERYTHING: Values = {
         "allocateLoadBalancerNodePorts": False,
         "externalTrafficPolicy": "Local",
     },
+    "networkPolicy": {"clients": [{"podSelector": {"matchLabels": {"app": "shop"}}}]},
     "schemaRegistry": {"enabled": True},
     "tieredStorage": {"url": "s3://bucket/a", "region": "eu-west-1", "secret": "keys"},
     "antiAffinity": "preferred",
@@ -64,11 +67,21 @@ REFUSED: list[tuple[Values, str]] = [
     ({"replicas": 1}, "set both to 1"),
     ({"controllers": 1, "persistence": {"enabled": False}}, "would be lost"),
     ({"fullnameOverride": "a" * 50}, "at most 49"),
-    ({"tls": {"secret": "a", "clientAuth": True}}, "clientAuth needs"),
+    ({**OPEN, "tls": {"secret": "a", "clientAuth": True}}, "clientAuth needs"),
     ({"sasl": {"secret": "a", "users": ["node"]}}, "reserved"),
-    ({"sasl": {"users": ["alice"]}}, "needs sasl.secret"),
+    ({"sasl": {"enabled": False, "users": ["alice"]}}, "needs sasl.enabled"),
+    ({"sasl": {"enabled": False, "secret": "a"}}, "no effect"),
+    ({"sasl": {"acls": False, "superUsers": ["alice"]}}, "needs sasl.acls"),
+    ({"networkPolicy": {"enabled": False, "clients": [{"podSelector": {}}]}}, "no effect"),
+    ({"sasl": {"acls": None}}, "sasl.acls has no value"),
+    ({"persistence": {"enabled": None}}, "persistence.enabled has no value"),
+    ({"tls": {"secret": None}}, "tls.secret has no value"),
+    ({"tls": {"secret": "a", "clientAuth": None}}, "tls.clientAuth has no value"),
+    ({"upgradeCheck": None}, "upgradeCheck has no value"),
+    ({"podSecurityContext": None}, "podSecurityContext has no value"),
+    ({"extraEnv": [{"name": "KAFKA_SSL_CLIENT_AUTH", "value": "required"}]}, "no effect"),
     ({**SASL, "podMonitor": {"enabled": True}}, "set podMonitor.secret"),
-    ({**TLS, "external": {"type": "NodePort"}}, "admit anyone"),
+    ({**OPEN, **TLS, "external": {"type": "NodePort"}}, "admit anyone"),
     ({**SASL, "external": {"type": "LoadBalancer", "host": "one"}}, "its own name"),
     ({**SASL, "external": {"type": "NodePort", "sourceRanges": ["::/0"]}}, "sourceRanges needs"),
     ({"tieredStorage": {"url": "s3://a"}}, "S3 needs"),
@@ -167,8 +180,9 @@ class RenderingTest(unittest.TestCase):
         for key in ("replicas", "controllers", "resources", "podSecurityContext", "upgradeCheck"):
             del defaults[key]
         del defaults["sasl"]["acls"], defaults["persistence"]["enabled"]
-        self.assertNotIn("volumeClaimTemplates", render({"persistence": {"enabled": None}}))
-        self.assertEqual(render(dict.fromkeys(defaults.keys() - {"image"})), render({}))
+        self.assertIn("StandardAuthorizer", render({"sasl": None}))
+        self.assertEqual(render(dict.fromkeys(defaults.keys() - {"image"}) | SASL), render(SASL))
+        del defaults["tls"]
         for external in ({"type": "NodePort"}, {"type": "LoadBalancer", "host": "k{id}"}):
             given: dict[str, Any] = {
                 "sasl": {"secret": "s", "superUsers": None},
@@ -192,9 +206,23 @@ class RenderingTest(unittest.TestCase):
 
     def test_security_covers_every_listener(self) -> None:
         names = ["CLIENT", "EXTERNAL", "INTERNAL", "CONTROLLER", "HTTP", "REGISTRY"]
-        for values, protocol in ((TLS, "SSL"), (SASL, "SASL_PLAINTEXT"), (EVERYTHING, "SASL_SSL")):
+        for values, protocol in (
+            ({}, "SASL_PLAINTEXT"),
+            ({**OPEN, **TLS}, "SSL"),
+            (SASL, "SASL_PLAINTEXT"),
+            (EVERYTHING, "SASL_SSL"),
+        ):
             entries = settings(values)["listener.security.protocol.map"].split(",")
             self.assertCountEqual(entries, [f"{name}:{protocol}" for name in names])
+
+    def test_only_own_pods_reach_brokers_and_controllers(self) -> None:
+        nodes, clients, others = resource("NetworkPolicy", EVERYTHING)["spec"]["ingress"]
+        own = resource("StatefulSet", EVERYTHING)["spec"]["selector"]
+        self.assertEqual(nodes["ports"], [{"port": 9091}, {"port": 9093}])
+        self.assertEqual(nodes["from"][0], {"podSelector": own})
+        self.assertEqual(clients["ports"], [{"port": 9092}, {"port": 8081}])
+        self.assertEqual(clients["from"], [{"podSelector": {"matchLabels": {"app": "shop"}}}])
+        self.assertEqual(others, {"ports": [{"port": 9404}, {"port": 9094}]})
 
 
 class ApiServerTest(unittest.TestCase):
@@ -237,6 +265,44 @@ class ApiServerTest(unittest.TestCase):
         self.space.run("kubectl", "create", "-f-", "--warnings-as-errors", stdin=hook["manifest"])
         pod = yaml.safe_load(hook["manifest"])["spec"]["template"]
         self.assertEqual(pod["metadata"]["annotations"], {"mesh": "none"})
+        peers = resource("NetworkPolicy", {})["spec"]["ingress"][0]["from"]
+        admitted = peers[1]["podSelector"]["matchLabels"]
+        self.assertLessEqual(admitted.items(), pod["metadata"]["labels"].items())
+
+    def passwords(self) -> dict[str, str]:
+        return dict(self.space.call("GET", "secrets/gneiss-sasl")["data"])
+
+    def test_generated_passwords_outlast_upgrades_but_not_their_users(self) -> None:
+        self.space.deploy({"replicas": 3})
+        first = self.passwords()
+        self.assertEqual((sorted(first), len(set(first.values()))), (["admin", "node"], 2))
+        self.space.deploy({"sasl": {"users": ["admin", "alice"]}})
+        self.assertEqual([user for user, _ in self.passwords().items() - first.items()], ["alice"])
+        self.space.deploy({"replicas": 3})
+        self.assertIn("alice", self.passwords())  # for the pods that are not updated yet
+        self.space.deploy({"replicas": 3})
+        self.assertEqual(self.passwords(), first)
+        self.space.run("helm", "uninstall", "gneiss")
+        self.space.deploy({"replicas": 3})
+        self.assertEqual(self.passwords(), first)
+
+    def test_a_forgotten_secret_is_not_replaced(self) -> None:
+        self.space.deploy(SASL)
+        with self.assertRaisesRegex(CommandError, "name it in sasl.secret"):
+            self.space.deploy({"replicas": 3})
+
+    def test_a_release_without_sasl_gets_it_with_a_new_stateful_set(self) -> None:
+        def quorum() -> str:
+            return self.space.run("kubectl", "get", "statefulset/gneiss", "--output=yaml")
+
+        self.space.deploy(OPEN)
+        self.space.deploy({"replicas": 3})
+        self.assertIn("protocol=PLAINTEXT", quorum())
+        with self.assertRaisesRegex(CommandError, "a rolling update cannot"):
+            self.space.deploy({"sasl": {"enabled": True}})
+        self.space.run("kubectl", "delete", "statefulset/gneiss")
+        self.space.deploy({"sasl": {"enabled": True}})
+        self.assertIn("protocol=SASL_PLAINTEXT", quorum())
 
     def test_the_api_server_keeps_the_voters_without_helm(self) -> None:
         self.apply({})

@@ -28,6 +28,27 @@ spec:
   ports:
     - {name: kafka, port: 9092}
 ---
+# There is no login, so clients have to be in this namespace. Add a peer for each other one.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: gneiss
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: gneiss
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{port: 9093}]
+      from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: gneiss
+    - ports: [{port: 9092}]
+      from:
+        - podSelector: {}
+    - ports: [{port: 9404}]
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

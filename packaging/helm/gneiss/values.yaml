@@ -23,16 +23,24 @@ persistence:
 tls:
   # A Secret with tls.crt, tls.key and ca.crt. It turns TLS on for all ports.
   secret: ""
-  # Kafka clients authenticate with a certificate instead of a password. Needs sasl.secret too.
+  # Kafka clients authenticate with a certificate instead of a password. Needs SASL too.
   clientAuth: false
 
 sasl:
-  # A Secret with a password under the key `node`, and one under the name of each user.
-  # It turns authentication on for all ports.
+  # Authentication on all ports. auto: on, unless the release is already installed without it.
+  enabled: auto
+  # A Secret with a password under the key `node`, and one under the name of each user. By default
+  # the chart generates NAME-sasl. With `helm template` or Argo CD name your own, or each rendering
+  # changes the passwords.
   secret: ""
   users: [admin]  # remove a user here, and upgrade, before you delete its key
   acls: true  # false: every authenticated user may do everything
   superUsers: [admin]  # with or without "User:"
+
+# Only the release's own pods reach the ports of brokers and controllers, 9091 and 9093.
+networkPolicy:
+  enabled: true
+  clients: []  # NetworkPolicy peers that may reach 9092 and 8081; empty: all
 
 # The Service that clients bootstrap from.
 # When all disks are low no pod is ready, yet all serve consumers.

@@ -106,10 +106,13 @@ listener.name.{{ . }}.plain.sasl.jaas.config: org.apache.kafka.common.security.p
 {{- if .Values.sasl.acls }}
 authorizer.class.name: org.apache.kafka.metadata.authorizer.StandardAuthorizer
 super.users: {{ include "gneiss.superUsers" . | quote }}
+{{- else }}
+gneiss.open.listeners: CLIENT,EXTERNAL,INTERNAL,CONTROLLER
 {{- end }}
 {{- else if .Values.tls.secret }}
 listener.name.internal.ssl.client.auth: required
 listener.name.controller.ssl.client.auth: required
+gneiss.open.listeners: CLIENT,EXTERNAL
 {{- end }}
 
 {{- if .Values.tls.clientAuth }}

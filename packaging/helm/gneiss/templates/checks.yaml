@@ -38,13 +38,22 @@
 {{- end }}
 
 {{- if and .Values.tls.clientAuth (not (and .Values.tls.secret .Values.sasl.secret)) }}
-  {{- fail "tls.clientAuth needs tls.secret, and sasl.secret for the nodes and the HTTP ports" }}
+  {{- fail "tls.clientAuth needs tls.secret, and SASL for the nodes and the HTTP ports" }}
+{{- end }}
+{{- if and .Values.sasl.secret (eq (toString .Values.sasl.enabled) "false") }}
+  {{- fail "sasl.secret would have no effect, because sasl.enabled is false" }}
+{{- end }}
+{{- if and .Values.networkPolicy.clients (not .Values.networkPolicy.enabled) }}
+  {{- fail "networkPolicy.clients would have no effect, because networkPolicy.enabled is false" }}
+{{- end }}
+{{- if and .Values.sasl.secret (not .Values.sasl.acls) (without (.Values.sasl.superUsers | default list) "admin") }}
+  {{- fail "sasl.superUsers needs sasl.acls, without which every user may do everything" }}
 {{- end }}
 {{- if has "node" .Values.sasl.users }}
   {{- fail "sasl.users: the name node is reserved for the brokers and controllers" }}
 {{- end }}
 {{- if and (without .Values.sasl.users "admin") (not .Values.sasl.secret) }}
-  {{- fail "sasl.users needs sasl.secret, without which nobody has to authenticate" }}
+  {{- fail "sasl.users needs sasl.enabled=true, without which nobody has to authenticate" }}
 {{- end }}
 {{- if and .Values.podMonitor.enabled .Values.sasl.secret (not .Values.podMonitor.secret) }}
   {{- fail "with SASL, /metrics needs a login: set podMonitor.secret" }}
@@ -52,7 +61,7 @@
 
 {{- with .Values.external }}
   {{- if and .type (not (or $.Values.sasl.secret .allowAnonymous)) }}
-    {{- fail "external.type would admit anyone who reaches the port: set sasl.secret or external.allowAnonymous" }}
+    {{- fail "external.type would admit anyone who reaches the port: set sasl.enabled=true or external.allowAnonymous" }}
   {{- end }}
   {{- if eq .type "LoadBalancer" }}
     {{- if not (or (contains "{id}" .host) (and .host (eq (int $.Values.replicas) 1))) }}
@@ -103,7 +112,8 @@
   {{- if not (and (kindIs "string" .name) (has (kindOf .value) (list "string" "invalid"))) }}
     {{- fail (printf "extraEnv: %s needs a name and a value that are text: put them in quotes" (toJson .name)) }}
   {{- end }}
-  {{- if hasPrefix "KAFKA_CFG_" .name }}
+  {{- $isRead := or (eq .name "KAFKA_OPTS") (contains (printf "${env:%s}" .name) (toJson $.Values.config)) }}
+  {{- if and (hasPrefix "KAFKA_" .name) (not $isRead) }}
     {{- fail (printf "extraEnv: %s would have no effect: put settings into config" .name) }}
   {{- end }}
 {{- end }}

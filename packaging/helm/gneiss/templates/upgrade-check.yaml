@@ -21,7 +21,7 @@ spec:
   ttlSecondsAfterFinished: 86400
   template:
     metadata:
-      labels: {{ merge (dict "app.kubernetes.io/name" "gneiss-upgrade-check") .Values.podLabels | toJson }}
+      labels: {{ merge (dict "app.kubernetes.io/name" "gneiss-upgrade-check" "gneiss/upgrade-check" $name) .Values.podLabels | toJson }}
       {{- with .Values.podAnnotations }}
       annotations: {{ toJson . }}
       {{- end }}
