@@ -290,6 +290,13 @@ groups:
 
   - name: gneiss-upstream
     rules:
+      - alert: GneissMetricsHidden
+        expr: gneiss_metrics_hidden_series > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} hides the series of topics and groups from a scrape without a login'
+          runbook: docs/troubleshooting.md#metrics-are-hidden
       # A broker that leads no linked partition may never connect.
       - alert: GneissUpstreamDisconnected
         expr: gneiss_upstream_connected == 0 and on (job, instance) gneiss_upstream_lag_records

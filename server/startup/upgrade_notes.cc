@@ -7,6 +7,7 @@
 
 #include "server/config/open_listeners.h"
 #include "server/config/properties.h"
+#include "server/config/protective_settings.h"
 #include "server/config/tiering_rules.h"
 #include "server/proxy_server/proxy_config.h"
 
@@ -46,6 +47,18 @@ std::vector<std::string> UpgradeNotes(const BrokerConfig& config, const CommandL
       {is_broker,
        "a record now ages from the later of its timestamp and its arrival, so old timestamps stay "
        "for the whole retention; tests that provoke retention need a short retention.ms"},
+      {is_broker && !IsStatedIn(settings, kRetentionMs),
+       "this broker now follows a longer retention that its own file or another broker's has "
+       "stated; to be sure of seven days, state log.retention.hours=168"},
+      {is_broker,
+       "internal topics, and topics with order by key, now refuse more partitions; create a new "
+       "topic instead"},
+      {is_broker && has({"upstream.bootstrap.servers"}),
+       "a group that the upstream user may not describe now gets an error, and a promotion waits "
+       "while upstream may hide groups; grant Describe upstream, or name the groups in "
+       "upstream.groups"},
+      {!proxy::IsProxy(config),
+       "older versions refuse the data directory after the first start; take a snapshot before"},
       {is_broker && !has({"offsets.retention.minutes"}),
        "a committed offset now stays while it is within its log; set offsets.retention.minutes to "
        "expire offsets by age"},
