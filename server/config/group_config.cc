@@ -277,7 +277,7 @@ SharePartitionConfig ResolveSharePartitionConfig(const BrokerConfig& broker,
     return BoundedGroupValue(broker, image, group, name);
   };
   const auto text = [&](std::string_view name) {
-    return GroupConfigInForce(broker, image, group, name);
+    return std::string(Trim(GroupConfigInForce(broker, image, group, name)));
   };
   const auto list = [&](std::string_view name) {
     return BrokerSettingIfGiven(broker, image, name).value_or("");

@@ -14,7 +14,7 @@ struct SharePartitionConfig {
   std::int16_t delivery_count_limit = 5;
   std::int32_t max_record_locks = 2000;
   bool renew_enabled = true;
-  bool read_committed = false;
+  bool read_committed = true;
   bool dead_letters = false;  // the group has a dead-letter topic
   ShareOffsetReset offset_reset = ShareOffsetReset::kLatest;
   std::chrono::milliseconds offset_reset_duration{0};  // for kByDuration
