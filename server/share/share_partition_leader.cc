@@ -47,7 +47,8 @@ SharePartitionLeader::SharePartitionLeader(const Services& services, std::string
     : services_(services),
       group_(std::move(group)),
       partition_(std::move(partition)),
-      latest_(partition_->log->offsets().high_watermark),
+      latest_(config.read_committed ? partition_->log->offsets().last_stable
+                                    : partition_->log->offsets().high_watermark),
       config_(config) {}
 
 template <class Change>

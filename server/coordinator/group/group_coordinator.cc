@@ -159,7 +159,8 @@ std::shared_ptr<GroupShard> GroupCoordinator::MakeShard(
           [this](const std::string& group) {
             return ResolveShareMembershipConfig(parts_.config, *parts_.metadata.image(), group);
           },
-      .persister = parts_.share_persister});
+      .persister = parts_.share_persister,
+      .resolve_starts = parts_.resolve_share_starts});
   shard->set_alarms(runtime_->MakeAlarm(shard), runtime_->MakeAlarm(shard));
   return shard;
 }

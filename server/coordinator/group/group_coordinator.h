@@ -16,6 +16,7 @@
 #include "server/config/broker_config.h"
 #include "server/coordinator/group/group_shard.h"
 #include "server/coordinator/group/share/share_group_api.h"
+#include "server/coordinator/share/state/share_persister.h"
 #include "server/metadata/metadata_image.h"
 
 namespace gneiss::server {
@@ -24,7 +25,6 @@ template <class Shard>
 class CoordinatorRuntime;
 class MetadataSource;
 class PartitionTable;
-class SharePersister;
 class WorkQueues;
 struct StreamsGroupDescription;
 struct StreamsHeartbeatRequest;
@@ -50,6 +50,7 @@ class GroupCoordinator {
     WorkQueues& queues;
     boost::asio::any_io_executor timers;  // the loop that its timers run on
     SharePersister& share_persister;
+    ResolveShareStarts resolve_share_starts{};
     std::function<void()> shed_load{};  // see CoordinatorRuntime
     ShardSettings::FindLogStarts find_log_starts{};
   };

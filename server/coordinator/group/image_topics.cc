@@ -22,6 +22,9 @@ class ImageTopics final : public GroupTopics {
     for (const auto& [name, topic] : image_->topics()) names.push_back(name);
     return names;
   }
+  bool IsCopy(const std::string& name) const override {
+    return image_->Configs(ConfigResourceType::kTopic, name).contains(kUpstreamSourceConfig);
+  }
   std::int64_t version() const override { return image_->offset().value(); }
 
  private:

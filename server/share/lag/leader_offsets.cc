@@ -23,6 +23,7 @@ namespace {
 LeaderOffset LocalLeaderOffset(const engine::PartitionLog& log, TimestampMs timestamp) {
   const engine::LogOffsets offsets = log.offsets();
   if (timestamp == LeaderOffsetQuery::kLatest) return offsets.high_watermark.value();
+  if (timestamp == LeaderOffsetQuery::kLastStable) return offsets.last_stable.value();
   if (timestamp == LeaderOffsetQuery::kEarliest) return offsets.log_start.value();
   const auto found = log.FindTimestamp(timestamp, offsets.high_watermark);
   if (!found) return std::unexpected(ToKafka(found.error().code));
@@ -117,6 +118,10 @@ class LeaderOffsetsCall : public std::enable_shared_from_this<LeaderOffsetsCall>
 
   void AskLeader(BrokerId leader, TimestampMs timestamp, const Indexes& indexes) {
     client::ListOffsets call;
+    if (timestamp == LeaderOffsetQuery::kLastStable) {
+      call.isolation_level = kReadCommitted;
+      timestamp = client::kLatest;
+    }
     for (const auto& [tp, unused] : indexes) call.partitions.push_back({tp, timestamp});
     sources_.peers->Send(leader, std::move(call),
                          [self = shared_from_this(), &indexes](const auto& reply) {

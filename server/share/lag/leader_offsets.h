@@ -13,6 +13,7 @@ namespace gneiss::server {
 struct LeaderOffsetQuery {
   static constexpr TimestampMs kLatest = -1;
   static constexpr TimestampMs kEarliest = -2;
+  static constexpr TimestampMs kLastStable = -100;  // kLatest with read_committed
 
   Uuid topic_id;
   PartitionId partition;

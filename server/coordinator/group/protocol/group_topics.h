@@ -26,6 +26,8 @@ class GroupTopics {
   virtual std::optional<GroupTopic> Find(std::string_view name) const = 0;
   virtual std::optional<GroupTopic> Find(const Uuid& id) const = 0;
   virtual std::vector<std::string> Names() const = 0;  // of all topics, ascending
+  // Whether the topic is a cache or mirror.
+  virtual bool IsCopy(const std::string& /*name*/) const { return false; }
   // Grows with every change of the metadata.
   virtual std::int64_t version() const = 0;
 };

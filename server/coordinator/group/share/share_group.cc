@@ -16,8 +16,8 @@ constexpr std::chrono::seconds kLostStateCheckInterval{10};
 constexpr std::chrono::seconds kLostStateCheckIntervalOfJoins{1};
 constexpr std::chrono::milliseconds kPendingHeartbeatIntervalMin{20};
 constexpr std::chrono::milliseconds kShareInitializeBackoff{200};
-// The partition's leader resolves it with share.auto.offset.reset.
-constexpr std::int64_t kStartOffsetByResetPolicy = -1;
+// Beyond this a group forgets awaited topics to which no member subscribes.
+constexpr std::size_t kAwaitedTopicsMax = 1000;
 
 ShareHeartbeatResult ShareHeartbeatError(ErrorCode error, std::string message) {
   auto result = ErrorResult<ShareHeartbeatResult>(error);
@@ -78,6 +78,7 @@ ShareGroup::HeartbeatOutcome ShareGroup::Heartbeat(const ShareHeartbeatRequest& 
   timers_.SetSession(id, context.now.steady + context.settings.session_timeout);
   const bool resubscribed = UpdateMember(id, UpdatedShareMetadata(member.metadata, request));
   UpdateEpoch(resubscribed, context);
+  if (partitions_changed_) AwaitMissingTopics(context.topics);
   // The assignment interval does not keep a member idle, nor on topics that it has left.
   const std::chrono::milliseconds age(context.now.wall_ms - stored_.assigned_at);
   const bool is_recent = age.count() >= 0 && age < context.settings.assignment_interval;
@@ -259,6 +260,16 @@ std::chrono::milliseconds ShareGroup::HeartbeatInterval(const ShareGroupContext&
 
 // --- state in the share coordinator ---
 
+void ShareGroup::AwaitMissingTopics(const GroupTopics& topics) {
+  std::set<std::string>& awaited = stored_.partitions.awaited;
+  for (const std::string& name : subscriptions_.Topics()) {
+    if (!topics.Find(name) && awaited.insert(name).second) Changed(ShareGroupRecord::kPartitions);
+  }
+  for (auto name = awaited.begin(); name != awaited.end() && awaited.size() > kAwaitedTopicsMax;) {
+    name = IsSubscribedTo(*name) ? std::next(name) : awaited.erase(name);
+  }
+}
+
 bool ShareGroup::IsInitializationDue(TimePoint now) const {
   return partitions_changed_ && !in_flight_ && (!retry_at_ || *retry_at_ <= now);
 }
@@ -272,12 +283,14 @@ std::optional<ShareStateChange> ShareGroup::BeginInitialize(const ShareGroupCont
   for (const std::string& name : subscriptions_.Topics()) {
     const std::optional<GroupTopic> topic = context.topics.Find(name);
     if (!topic) continue;
-    // All records of a partition that was added to a topic are new to the group.
-    const bool is_known = stored_.partitions.initialized.contains(topic->id);
+    // All records of an added partition or an awaited topic are new to the group. But a cache or
+    // mirror appears with the history of its upstream topic.
+    const bool is_new = stored_.partitions.initialized.contains(topic->id) ||
+                        (stored_.partitions.awaited.contains(name) && !context.topics.IsCopy(name));
     for (std::int32_t partition = 0; partition < topic->partition_count; ++partition) {
       if (stored_.partitions.IsInitialized(topic->id, partition)) continue;
       stored_.partitions.MarkInitializing(*topic, partition);
-      change.partitions[{topic->id, partition}] = is_known ? 0 : kStartOffsetByResetPolicy;
+      change.partitions[{topic->id, partition}] = is_new ? 0 : kStartOffsetByResetPolicy;
     }
   }
   if (change.partitions.empty()) {
@@ -315,6 +328,7 @@ ShareStateChange ShareGroup::BeginAlter(const ShareStartOffsets& offsets, const 
 ShareStateChange ShareGroup::BeginDelete(const std::set<Uuid>& topic_ids, const GroupTopics& topics,
                                          ShareStateErrors& refused) {
   ShareStateChange change{.kind = ShareStateChange::Kind::kDelete, .state_epoch = stored_.epoch};
+  if (stored_.partitions.EraseDeletedTopics(topics)) Changed(ShareGroupRecord::kPartitions);
   const std::set<Uuid> known = stored_.partitions.TopicIds();
   for (const Uuid& id : topic_ids) {
     const std::optional<GroupTopic> topic = topics.Find(id);

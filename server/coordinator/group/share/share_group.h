@@ -90,6 +90,7 @@ class ShareGroup {
   void UpdateTarget(const ShareGroupContext& context);
   // True if the member's partitions have changed.
   bool Reconcile(const std::string& member_id, ShareGroupMember& member);
+  void AwaitMissingTopics(const GroupTopics& topics);
   bool IsInitializationDue(TimePoint now) const;
   std::optional<ShareStateChange> BeginInitialize(const ShareGroupContext& context);
   std::chrono::milliseconds HeartbeatInterval(const ShareGroupContext& context) const;

@@ -48,6 +48,8 @@ struct ShareGroupPartitions {
 
 using TopicIdAndPartition = std::pair<Uuid, std::int32_t>;
 using ShareStartOffsets = std::map<TopicIdAndPartition, std::int64_t>;
+// To be resolved with share.auto.offset.reset, at the latest by the partition's leader.
+inline constexpr std::int64_t kStartOffsetByResetPolicy = -1;
 
 struct ShareStateError {
   ErrorCode error = ErrorCode::kNone;

@@ -54,6 +54,7 @@ SharePartitionsValue ToSharePartitionsValue(const ShareStatePartitions& partitio
   value.initializing_topics = StoreShareTopics(partitions.initializing);
   value.initialized_topics = StoreShareTopics(partitions.initialized);
   for (const auto& [id, name] : partitions.deleting) value.deleting_topics.push_back({id, name});
+  value.awaited_topics.assign(partitions.awaited.begin(), partitions.awaited.end());
   return value;
 }
 
@@ -207,6 +208,7 @@ class ShareGroupDecoder {
   void Apply(const SharePartitionsKey&, const SharePartitionsValue& value) {
     group_.partitions.initializing = LoadShareTopics(value.initializing_topics);
     group_.partitions.initialized = LoadShareTopics(value.initialized_topics);
+    group_.partitions.awaited = {value.awaited_topics.begin(), value.awaited_topics.end()};
     for (const auto& topic : value.deleting_topics) {
       group_.partitions.deleting.emplace(topic.topic_id, topic.topic_name);
     }

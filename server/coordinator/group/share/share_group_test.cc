@@ -89,7 +89,7 @@ TEST_F(ShareGroupTest, LostStateIsInitializedAgainButUnknownStateIsNot) {
   persister_.summary = {};
   Pass(10s);
   Heartbeat("a", 3);
-  ASSERT_EQ(StartOffsets(), (std::vector<std::int64_t>{-1, -1}));
+  ASSERT_EQ(StartOffsets(), (std::vector<std::int64_t>{0, 0}));
   EXPECT_EQ(persister_.requests().front().state.state_epoch, 1);
 }
 
@@ -97,6 +97,38 @@ TEST_F(ShareGroupTest, AddedPartitionsStartAtZero) {
   Settle();
   topics_->Set("logs", 2, 3);
   Heartbeat("a", 3);
+  EXPECT_EQ(StartOffsets(), std::vector<std::int64_t>{0});
+}
+
+TEST_F(ShareGroupTest, AnAwaitedTopicStartsAtZeroAfterItsMembersLeftAndAFailover) {
+  Heartbeat("a", Join("a", "jobs").member_epoch);
+  Heartbeat("a", kLeaveEpoch);
+  Reload();
+  topics_->Set("jobs", 7, 2);
+  Join("b", "jobs");
+  EXPECT_EQ(StartOffsets(), (std::vector<std::int64_t>{0, 0}));
+  Reload();
+  persister_.CompleteAll();
+  Join("b", "jobs");
+  EXPECT_EQ(StartOffsets(), (std::vector<std::int64_t>{0, 0}));
+}
+
+TEST_F(ShareGroupTest, ATopicThatIsCreatedAgainStartsAtZero) {
+  Settle();
+  Heartbeat("a", kLeaveEpoch);
+  topics_->Set("logs", 7, 1);
+  Reload();
+  Join("b");
+  EXPECT_EQ(StartOffsets(), std::vector<std::int64_t>{0});
+}
+
+TEST_F(ShareGroupTest, AwaitedTopicsWithoutSubscribersAreBounded) {
+  for (int i = 0; i < 1100; ++i) Join("a", "gone-" + std::to_string(i));
+  Join("a", "a-topic");
+  EXPECT_EQ(DecodeShareGroup(ReadLog().value().at("g").raw_records)->partitions.awaited.size(),
+            1000U);
+  topics_->Set("a-topic", 7, 1);
+  Join("a", "a-topic");
   EXPECT_EQ(StartOffsets(), std::vector<std::int64_t>{0});
 }
 

@@ -10,7 +10,6 @@
 #include "server/base/burst_log.h"
 #include "server/base/text.h"
 #include "server/coordinator/group/common/group_memory.h"
-#include "server/coordinator/share/state/share_persister.h"
 
 namespace gneiss::server {
 namespace {
@@ -35,6 +34,7 @@ class ShareGroupMachineState final : public MachineState<ShareGroup> {
         bytes += topic.name.size() + kGroupNodeBytes * (2 + topic.partitions.size());
       }
     }
+    for (const std::string& name : known.awaited) bytes += kGroupNodeBytes + name.size();
     return bytes;
   }
   std::size_t MemberBytes() const override {
@@ -81,6 +81,7 @@ std::vector<ShareStateRequest> RequestsOfChange(const std::string& group,
   return requests;
 }
 
+// Which records were done is unknown, so all are delivered.
 // Safe beside a change of offsets. Kafka's share coordinator ignores if_absent, but nearly every
 // state fences the lowest epoch.
 void InitializeIfLost(SharePersister& persister, const SharePartitionKey& key,
@@ -90,11 +91,11 @@ void InitializeIfLost(SharePersister& persister, const SharePartitionKey& key,
         summary.state.start_offset >= 0)
       return;
     LOG_BURST(WARNING,
-              "the state of a share partition is lost; it starts at share.auto.offset.reset")
+              "the state of a share partition is lost; all its records are delivered again")
         << " group=" << Quotable(key.group_id) << " partition=" << topic << '-' << key.partition;
     persister.Submit({ShareStateOperation::kInitialize,
                       key,
-                      {.state_epoch = kFirstGroupEpoch, .if_absent = true}},
+                      {.state_epoch = kFirstGroupEpoch, .start_offset = 0, .if_absent = true}},
                      [](const ShareStateResult&) {});
   };
   persister.Submit({ShareStateOperation::kReadSummary, key}, std::move(check));
@@ -308,7 +309,13 @@ void ShareGroupType::SubmitChange(const std::shared_ptr<PendingChange>& pending,
     }
     CompleteChange(*pending);
   };
-  sources_.persister.SubmitAll(RequestsOfChange(pending->group, pending->change), std::move(done));
+  auto submit = [this, then = std::move(done)](std::vector<ShareStateRequest> resolved) mutable {
+    sources_.persister.SubmitAll(std::move(resolved), std::move(then));
+  };
+  std::vector<ShareStateRequest> requests = RequestsOfChange(pending->group, pending->change);
+  if (pending->change.kind != ShareStateChange::Kind::kInitialize || !sources_.resolve_starts)
+    return submit(std::move(requests));
+  sources_.resolve_starts(std::move(requests), std::move(submit));
 }
 
 void ShareGroupType::CompleteChange(PendingChange& pending) {

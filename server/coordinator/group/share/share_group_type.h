@@ -10,16 +10,16 @@
 
 #include "server/coordinator/group/common/group_table.h"
 #include "server/coordinator/group/share/share_group.h"
+#include "server/coordinator/share/state/share_persister.h"
 
 namespace gneiss::server {
-
-class SharePersister;
 
 // What share groups depend on. Any thread may call them.
 struct ShareGroupSources {
   std::function<std::shared_ptr<const GroupTopics>()> topics;  // never null
   std::function<ShareMembershipConfig(const std::string& group)> settings;
   SharePersister& persister;
+  ResolveShareStarts resolve_starts{};
 };
 
 // ShareGroupType runs the ShareGroup state machines of one shard. Their state runs ahead of the

@@ -30,11 +30,13 @@ void ShareStatePartitions::MarkInitialized(const Uuid& topic, std::int32_t parti
   ShareTopic& entry = initialized[topic];
   entry.name = pending->second.name;
   entry.partitions.insert(partition);
+  awaited.erase(entry.name);
   if (pending->second.partitions.empty()) initializing.erase(pending);
 }
 
 void ShareStatePartitions::MarkDeleting(const GroupTopic& topic) {
   Erase(topic.id);
+  awaited.erase(topic.name);
   deleting.emplace(topic.id, topic.name);
 }
 
@@ -48,6 +50,9 @@ bool ShareStatePartitions::EraseDeletedTopics(const GroupTopics& topics) {
   bool any = false;
   for (const Uuid& id : TopicIds()) {
     if (topics.Find(id)) continue;
+    for (const ShareTopics* const known : {&initializing, &initialized}) {
+      if (known->contains(id)) awaited.insert(known->at(id).name);
+    }
     Erase(id);
     any = true;
   }

@@ -18,6 +18,9 @@ struct ShareStatePartitions {
   ShareTopics initializing;
   ShareTopics initialized;
   std::map<Uuid, std::string> deleting;
+  // Topics that were missing while the group subscribed to them, or that were deleted under it.
+  // All records of the next topic of such a name are new to the group.
+  std::set<std::string> awaited;
 
   bool operator==(const ShareStatePartitions&) const = default;
 

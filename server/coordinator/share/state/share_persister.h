@@ -29,4 +29,9 @@ class SharePersister {
   void SubmitAll(std::vector<ShareStateRequest> requests, AllDone done);
 };
 
+// Fills in those start offsets of one group's kInitialize requests that are not to wait for the
+// first fetch. The callback gets all requests, in order, on any thread.
+using ShareStartsResolved = std::move_only_function<void(std::vector<ShareStateRequest>)>;
+using ResolveShareStarts = std::function<void(std::vector<ShareStateRequest>, ShareStartsResolved)>;
+
 }  // namespace gneiss::server
