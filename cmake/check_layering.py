@@ -170,7 +170,7 @@ FOLDERS = {
         "remote/aws net/client security config metadata net/client/calls",
     "server/remote/aws": "security <boost/json>",
     "server/coordinator/group":
-        "coordinator/group/share "
+        "coordinator/group/share coordinator/share/state "
         "coordinator/group/streams "
         "coordinator/group/consumer coordinator/group/classic coordinator/group/common "
         "coordinator/group/protocol coordinator/runtime replica/partitions config metadata "

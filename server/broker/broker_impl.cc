@@ -56,6 +56,7 @@
 #include "server/remote/tiered_storage.h"
 #include "server/replica/replication/replica_set.h"
 #include "server/share/dead_letters/dead_letter_producer.h"
+#include "server/share/lag/start_offsets.h"
 #include "server/upstream/client/upstream_client.h"
 #include "server/upstream/unlinked_cache.h"
 
@@ -419,6 +420,10 @@ void BrokerImpl::OpenCoordinators() {
        .peers = cluster_ != nullptr ? &cluster_->dead_letter_peers() : nullptr,
        .tasks = tasks_,
        .loop = loops_.front()->loop.executor()}));
+  const auto resolve_share_starts =
+      std::bind_front(ResolveLatestStarts,
+                      ShareLagSources{*metadata_, *partitions_, *share_persister_, peer_calls()},
+                      std::cref(config_));
   groups_ = std::make_unique<GroupCoordinator>(
       GroupCoordinator::Parts{.config = config_,
                               .clock = Clock::System(),
@@ -427,6 +432,7 @@ void BrokerImpl::OpenCoordinators() {
                               .queues = queues_,
                               .timers = loops_.front()->loop.executor(),
                               .share_persister = *share_persister_,
+                              .resolve_share_starts = resolve_share_starts,
                               .shed_load = shed_load,
                               .find_log_starts = LogStartLookup({.metadata = *metadata_,
                                                                  .partitions = *partitions_,
