@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "protocol/error_codes.h"
+#include "server/base/dead_letter_topics.h"
 #include "server/cluster/controller/topic_name.h"
 #include "server/handlers/common/linked_creation.h"
 #include "server/handlers/common/loop_share.h"
@@ -94,7 +95,7 @@ TopicPage DescribeRange(const TopicImage& topic, const KnownBrokers& brokers, st
   TopicPage page;
   page.name = topic.name;
   page.topic_id = topic.id;
-  page.is_internal = IsInternalTopic(topic.name);
+  page.is_internal = IsInternalTopic(topic.name) || IsInternalDeadLetterTopic(topic.name);
   for (std::size_t i = from; i < std::min(end, topic.partitions.size()); ++i) {
     const PartitionImage& partition = topic.partitions[i];
     auto& described = page.partitions.emplace_back();

@@ -18,6 +18,7 @@
 
 #include "protocol/error_codes.h"
 #include "server/base/burst_log.h"
+#include "server/base/dead_letter_topics.h"
 #include "server/base/text.h"
 #include "server/cluster/controller/controller.h"
 #include "server/cluster/controller/create_topics_plan.h"
@@ -243,7 +244,7 @@ class MetadataAnswer {
   void Describe(const TopicImage& topic, TopicAnswer& answer) const {
     answer.name = topic.name;
     answer.topic_id = topic.id;
-    answer.is_internal = IsInternalTopic(topic.name);
+    answer.is_internal = IsInternalTopic(topic.name) || IsInternalDeadLetterTopic(topic.name);
     AddOperations(answer);
     answer.partitions = spare_partitions.Take();
     answer.partitions.resize(topic.partitions.size());
@@ -329,7 +330,8 @@ boost::asio::awaitable<void> CreateUnknown(RequestContext& ctx, std::vector<std:
         request.topics.push_back(*topic);
       continue;
     }
-    if (IsNameOfCopy(ctx, name)) continue;  // upstream has decided, in the lookup
+    if (IsInternalDeadLetterTopic(name)) continue;  // its first dead letter creates it
+    if (IsNameOfCopy(ctx, name)) continue;          // upstream has decided, in the lookup
     auto& topic = request.topics.emplace_back();
     topic.name = std::move(name);
     topic.num_partitions = -1;  // the broker's defaults

@@ -87,6 +87,9 @@ inline Feature DefaultReplicationFeature(const BrokerConfig& config) {
           static_cast<std::int16_t>(std::min<std::int64_t>(min_isr + 1, INT16_MAX))};
 }
 
+// Never finalized. A broker that registers it applies a topic's ACLs to its internal dead letters.
+inline constexpr std::string_view kDeadLetterAclsFeature = "gneiss.dead.letter.acls";
+
 // The features that our controller quorum can finalize.
 inline std::vector<Feature> QuorumFeatures() {
   std::vector<Feature> features(kFeatures.begin(), kFeatures.end());
@@ -99,6 +102,7 @@ inline std::vector<Feature> MemberFeatures() {
   std::vector<Feature> features = QuorumFeatures();
   features.push_back({kUncleanRecoveryFeature, 0, 1});
   features.push_back({kEventsFeature, 0, 1});
+  features.push_back({kDeadLetterAclsFeature, 0, 1});
   return features;
 }
 

@@ -15,6 +15,7 @@
 #include "engine/api/engine.h"
 #include "protocol/base/mutex.h"
 #include "server/base/burst_log.h"
+#include "server/base/dead_letter_topics.h"
 #include "server/config/broker_config.h"
 #include "server/config/effective_config.h"
 #include "server/config/event_topics.h"
@@ -84,6 +85,20 @@ engine::LogConfig LogConfigOf(const std::string& name, const TopicConfig& topic,
   return config;
 }
 
+// Internal dead letters stay at least as long as the records of their source.
+TopicConfig ResolveWithDeadLetterRetention(const BrokerConfig& broker, const MetadataImage& image,
+                                           const std::string& name) {
+  TopicConfig config =
+      ResolveTopicConfig(broker, image, image.Configs(ConfigResourceType::kTopic, name));
+  const auto source = image.FindTopic(SourceOfDeadLetterTopic(name).value_or(""));
+  if (source == nullptr || config.retention_ms < 0) return config;
+  const TopicConfig kept = ResolveWithDeadLetterRetention(broker, image, source->name);
+  config.retention_ms = kept.cleanup_delete && kept.retention_ms >= 0
+                            ? std::max(config.retention_ms, kept.retention_ms)
+                            : -1;
+  return config;
+}
+
 TierGate::Origin OriginAtStart(const BrokerConfig& config) {
   if (!config.quorum || !config.metadata_log_dir) return TierGate::Origin::kOwn;
   std::error_code ignored;
@@ -141,7 +156,8 @@ class OwnPartitions {
       }
     }
     for (const auto& [type, name] : ChangedConfigs(before, after)) {
-      if (type == ConfigResourceType::kTopic) touched[name].settings = true;
+      if (type == ConfigResourceType::kTopic)
+        touched[name].settings = touched[InternalDeadLetterTopic(name)].settings = true;
       if (type != ConfigResourceType::kBroker) continue;
       // A broker-wide default may show through in any topic.
       for (const auto& [topic, image] : after.topics()) touched[topic].settings = true;
@@ -217,8 +233,7 @@ class OwnPartitions {
       std::shared_ptr<const TopicImage> topic = image.FindTopic(name);
       if (topic == nullptr) continue;  // deleted together with its configs
       auto config = std::make_shared<const TopicConfig>(SuspendCleanupInRecovery(
-          image, name,
-          ResolveTopicConfig(config_, image, image.Configs(ConfigResourceType::kTopic, name))));
+          image, name, ResolveWithDeadLetterRetention(config_, image, name)));
       Draft& draft =
           drafts.emplace_back(std::move(topic), touched, std::move(config), Snapshot(name));
       draft.traffic->has_conditions = draft.config->events.has_conditions;

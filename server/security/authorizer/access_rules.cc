@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "server/base/address_text.h"
+#include "server/base/dead_letter_topics.h"
 
 namespace gneiss::server {
 namespace {
@@ -63,6 +64,29 @@ bool AccessRules::IsFor(const AclTable::Entry& entry) const {
 
 bool AccessRules::May(AclOperation operation, AclResourceType type, std::string_view name) const {
   if (has_all_) return true;
+  using enum AclOperation;
+  const bool is_group = type == AclResourceType::kGroup;
+  const auto source = SourceOfDeadLetterTopic(is_group ? name.substr(0, name.find(':')) : name);
+  if (!source || (!is_group && type != AclResourceType::kTopic))
+    return MayByName(operation, type, name);
+  if (!is_group && (operation == kWrite || operation == kDescribe) &&
+      MayByName(kClusterAction, AclResourceType::kCluster, kClusterResource))
+    return true;  // brokers write them
+  if (Match(operation, type, name) == AclPermission::kDeny) return false;
+  if (source->empty()) return MayByName(kAlter, AclResourceType::kCluster, kClusterResource);
+  if (is_group && operation != kDescribe) operation = kWrite;
+  return May(operation, AclResourceType::kTopic, *source);
+}
+
+bool AccessRules::MayByName(AclOperation operation, AclResourceType type,
+                            std::string_view name) const {
+  if (has_all_) return true;
+  if (const auto matched = Match(operation, type, name)) return matched == AclPermission::kAllow;
+  return config_.allow_without_acl && !acls_->HasAnyAbout(type, name);
+}
+
+std::optional<AclPermission> AccessRules::Match(AclOperation operation, AclResourceType type,
+                                                std::string_view name) const {
   bool is_allowed = false, is_denied = false;
   for (const AclTable::Rules* const rules : rules_) {
     if (rules == nullptr || is_denied) continue;
@@ -76,8 +100,8 @@ bool AccessRules::May(AclOperation operation, AclResourceType type, std::string_
       return !is_denied;
     });
   }
-  if (is_denied || is_allowed) return !is_denied;
-  return config_.allow_without_acl && !acls_->HasAnyAbout(type, name);
+  if (!is_denied && !is_allowed) return std::nullopt;
+  return is_denied ? AclPermission::kDeny : AclPermission::kAllow;
 }
 
 bool AccessRules::MayWithAny(AclOperation operation, AclResourceType type) const {

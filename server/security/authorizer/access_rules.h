@@ -35,11 +35,18 @@ class AccessRules {
   // Nobody needs to be asked anything more.
   bool has_all() const { return has_all_; }
 
+  // An internal dead-letter topic has the permissions of its source topic, and so has the group
+  // that stores which of its records were sent back. On their own names only a denial counts.
   bool May(AclOperation operation, AclResourceType type, std::string_view name) const;
+  // Without that exception.
+  bool MayByName(AclOperation operation, AclResourceType type, std::string_view name) const;
   // Whether there could be a resource of the type with which he may do it.
   bool MayWithAny(AclOperation operation, AclResourceType type) const;
 
  private:
+  // Null: no rule names him.
+  std::optional<AclPermission> Match(AclOperation operation, AclResourceType type,
+                                     std::string_view name) const;
   bool IsFor(const AclTable::Entry& entry) const;  // the place that he asks from
 
   const AuthorizerConfig& config_;

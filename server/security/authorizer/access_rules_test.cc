@@ -121,6 +121,22 @@ TEST_F(AccessRulesTest, RulesForEverybodyHoldBesideTheOwn) {
   EXPECT_EQ(acls_.size(), 2U);
 }
 
+TEST_F(AccessRulesTest, InternalDeadLettersHaveThePermissionsOfTheirSource) {
+  config_.allow_without_acl = true;
+  Add(kLiteral, "orders", AclOperation::kRead);
+  Add(kPrefixed, "__", AclOperation::kAll, AclPermission::kAllow, "User:bob");
+  acls_.Add(Uuid::Random(), {AclResourceType::kCluster, kLiteral, std::string(kClusterResource)},
+            {"User:broker", "*", AclOperation::kClusterAction, AclPermission::kAllow});
+  EXPECT_TRUE(May(AclOperation::kRead, "__dead_letters.orders"));
+  EXPECT_FALSE(May(AclOperation::kWrite, "__dead_letters.orders"));
+  EXPECT_FALSE(May(AclOperation::kDescribe, "__dead_letters.orders", "User:bob"));
+  EXPECT_FALSE(May(AclOperation::kRead, "__dead_letters-shortened", "User:bob"));
+  EXPECT_TRUE(May(AclOperation::kWrite, "__dead_letters.orders", "User:broker"));
+  EXPECT_FALSE(May(AclOperation::kRead, "__dead_letters.orders", "User:broker"));
+  Add(kPrefixed, "__dead", AclOperation::kRead, AclPermission::kDeny);
+  EXPECT_FALSE(May(AclOperation::kRead, "__dead_letters.orders"));
+}
+
 TEST_F(AccessRulesTest, SomeResourceIsEnoughForAny) {
   EXPECT_FALSE(MayWithAny(AclOperation::kWrite));
   Add(kLiteral, "orders", AclOperation::kWrite);

@@ -5,6 +5,7 @@
 
 #include <re2/re2.h>
 
+#include "server/base/dead_letter_topics.h"
 #include "server/config/properties.h"
 #include "server/metadata/metadata_image.h"
 #include "server/net/client/peer_security.h"
@@ -130,7 +131,8 @@ bool NamePattern::Matches(std::string_view name) const {
 }
 
 UpstreamMode UpstreamConfig::ModeFor(std::string_view topic) const {
-  if (IsInternalTopic(topic) || topic == "__cluster_metadata") return UpstreamMode::kLocal;
+  if (IsInternalTopic(topic) || IsInternalDeadLetterTopic(topic) || topic == "__cluster_metadata")
+    return UpstreamMode::kLocal;
   if (forward_topics.Matches(topic)) return UpstreamMode::kForward;
   if (mirror_topics.Matches(topic)) return UpstreamMode::kMirror;
   return cache_topics.Matches(topic) ? UpstreamMode::kCache : UpstreamMode::kLocal;
