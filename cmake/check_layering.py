@@ -165,7 +165,7 @@ FOLDERS = {
         "replica/partitions replica/replication config metadata net/client net/client/calls",
     "server/share/dead_letters":
         "replica/partitions replica/replication cluster/member cluster/controller config "
-        "metadata base/loops <boost/asio> net/client net/client/calls",
+        "metadata base/loops <boost/asio> net/client net/client/calls security/authorizer",
     "server/upstream/client":
         "remote/aws net/client security config metadata net/client/calls",
     "server/remote/aws": "security <boost/json>",

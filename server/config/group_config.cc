@@ -288,7 +288,6 @@ SharePartitionConfig ResolveSharePartitionConfig(const BrokerConfig& broker,
   config.max_record_locks = static_cast<std::int32_t>(number("share.partition.max.record.locks"));
   config.renew_enabled = ConfigBoolean(text("share.renew.acknowledge.enable"));
   config.read_committed = text("share.isolation.level") == "read_committed";
-  config.dead_letters = !text("errors.deadletterqueue.topic.name").empty();
   const std::string reset = text("share.auto.offset.reset");
   if (reset == "earliest") {
     config.offset_reset = ShareOffsetReset::kEarliest;

@@ -254,10 +254,8 @@ TEST_F(GroupConfigTest, SharePartitionsFollowTheGroupsSettings) {
   Set(ConfigResourceType::kGroup, "g", "share.auto.offset.reset", " by_duration:P1DT1H1M1,5S");
   Set(ConfigResourceType::kGroup, "g", "share.isolation.level", "read_uncommitted");
   Set(ConfigResourceType::kGroup, "g", "share.delivery.count.limit", "20");  // above the bound
-  Set(ConfigResourceType::kGroup, "g", "errors.deadletterqueue.topic.name", "dlq.g");
   const SharePartitionConfig expected{.delivery_count_limit = 10,
                                       .read_committed = false,
-                                      .dead_letters = true,
                                       .offset_reset = ShareOffsetReset::kByDuration,
                                       .offset_reset_duration = milliseconds(90'061'500)};
   EXPECT_EQ(ResolveSharePartitionConfig(broker_, *image_, "g"), expected);

@@ -15,7 +15,6 @@ struct SharePartitionConfig {
   std::int32_t max_record_locks = 2000;
   bool renew_enabled = true;
   bool read_committed = true;
-  bool dead_letters = false;  // the group has a dead-letter topic
   ShareOffsetReset offset_reset = ShareOffsetReset::kLatest;
   std::chrono::milliseconds offset_reset_duration{0};  // for kByDuration
 

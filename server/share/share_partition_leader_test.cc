@@ -193,7 +193,7 @@ TEST_F(SharePartitionLeaderTest, NewAndReleasedRecordsWakeAParkedFetch) {
 
 TEST_F(SharePartitionLeaderTest, StaysLoadedWhileADeadLetterIsPending) {
   log_->Put(1);
-  Load(0, {.dead_letters = true});
+  Load(0);
   Fetch();
   Acknowledge(0, AcknowledgeType::kReject);
   EXPECT_TRUE(dead_letters_.pending.empty());

@@ -87,11 +87,14 @@ void AddDeadLetterMetrics(const DeadLetterQueue& queue, const ShareSeriesStats& 
     if (by_group.size() < limits::kMetricGroupsMax) by_group.try_emplace(stats.group);
   }
   auto written = out.Counter("gneiss_share_dead_letters_total", "Dead letters written.");
+  auto internal = out.Counter("gneiss_share_internal_dead_letters_total",
+                              "Dead letters written to internal topics.");
   auto failures = out.Counter("gneiss_share_dead_letter_failures_total",
                               "Failed attempts to write dead letters.");
   for (const auto& [group, counters] : by_group) {
     const Labels labels{{"group", group}};
     written.Add(labels, counters.written);
+    internal.Add(labels, counters.internal);
     failures.Add(labels, counters.failures);
   }
 }

@@ -2,7 +2,10 @@
 #include "server/share/dead_letters/dead_letter_batch.h"
 
 #include <algorithm>
+#include <deque>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "protocol/records/batch_builder.h"
 #include "server/base/burst_log.h"
@@ -14,8 +17,9 @@ namespace {
 constexpr std::size_t kDeadLetterReadBytes = std::size_t{256} << 10;
 // Only a batch of one record is larger.
 constexpr std::size_t kDeadLetterBatchBytes = std::size_t{1} << 20;
-// An upper bound for the lengths, deltas and attributes of a record with seven headers.
-constexpr std::size_t kDeadLetterFramingBytes = 48;
+// An upper bound for the lengths, deltas and attributes of a record, and the lengths of a header.
+constexpr std::size_t kDeadLetterFramingBytes = 32;
+constexpr std::size_t kDeadLetterHeaderFramingBytes = 10;
 
 std::string_view DeadLetterMessage(DeadLetterCause cause) {
   return cause == DeadLetterCause::kRejected ? "Offset rejected by client."
@@ -25,7 +29,7 @@ std::string_view DeadLetterMessage(DeadLetterCause cause) {
 class DeadLetterBatcher {
  public:
   DeadLetterBatcher(const engine::PartitionLog& source, const DeadLetterFormat& format)
-      : source_(source), format_(format) {}
+      : source_(source), format_(format), builder_({.codec = format.codec}) {}
 
   Result<DeadLetterBatch> Build(std::span<const DeadLetterRange> ranges) {
     DeadLetterBatch batch;
@@ -43,6 +47,8 @@ class DeadLetterBatcher {
   }
 
  private:
+  enum class Content : std::uint8_t { kPosition, kCopy };
+
   bool is_full() const { return full_at_ != kNoOffset; }
 
   Status AddRange(const DeadLetterRange& range) {
@@ -53,7 +59,8 @@ class DeadLetterBatcher {
       return Fail(Errc::kOutOfRange, "the records are above the high watermark");
     next_ = range.first;
     Offset from = std::max(range.first, offsets.log_start);
-    while (!range.is_copy_refused && from < std::min(end, offsets.log_end) && !is_full()) {
+    while (range.form != DeadLetterForm::kWithoutCopy && from < std::min(end, offsets.log_end) &&
+           !is_full()) {
       const auto view = source_.Read(from, {.bytes_max = kDeadLetterReadBytes, .upper_bound = end});
       if (!view && view.error().code != Errc::kCorrupt) return std::unexpected(view.error());
       if (!view) return Fail(Errc::kInvalidRecord, view.error().detail);
@@ -79,7 +86,7 @@ class DeadLetterBatcher {
       if (!record || record->offset > range.last) break;
       if (record->offset < next_) continue;
       AddMissing(range, record->offset);
-      if (!is_full() && !batch.header().is_control()) Add(range, *record);
+      if (!is_full() && !batch.header().is_control()) Add(range, record->offset, &*record);
       next_ = record->offset + 1;
     }
     return batch.header().next_offset();
@@ -87,48 +94,69 @@ class DeadLetterBatcher {
 
   // Records that were deleted or compacted since their delivery, or that a cache read upstream.
   void AddMissing(const DeadLetterRange& range, Offset end) {
-    for (; next_ < end && !is_full(); next_ = next_ + 1) Add(range, {.offset = next_});
+    for (; next_ < end && !is_full(); next_ = next_ + 1) Add(range, next_, nullptr);
   }
 
-  void Add(const DeadLetterRange& range, const records::RecordView& record) {
-    const std::string partition = std::to_string(range.tp.partition.value());
-    const std::string offset = std::to_string(record.offset.value());
-    const std::string count = std::to_string(range.delivery_count);
-    const records::HeaderView headers[] = {{dlq_header::kTopic, range.tp.topic},
-                                           {dlq_header::kPartition, partition},
-                                           {dlq_header::kOffset, offset},
-                                           {dlq_header::kGroup, range.group},
-                                           {dlq_header::kDeliveryCount, count},
-                                           {dlq_header::kMessage, DeadLetterMessage(range.cause)},
-                                           {dlq_header::kGeneratedKey, "true"}};
-    const std::string generated_key =
-        format_.needs_key ? range.group + ":" + range.tp.ToString() + "@" + offset : "";
-    records::NewRecord letter{.timestamp = format_.now,
-                              .headers = std::span(headers, std::size(headers) - 1)};
-    std::size_t bytes = kDeadLetterFramingBytes + generated_key.size();
-    for (const auto& header : headers)
-      bytes += header.key.size() + header.value.value_or("").size();
-    const std::size_t copy_bytes =
-        record.key.value_or("").size() + record.value.value_or("").size();
-    if (format_.copy_record &&
-        records::kHeaderBytes + bytes + copy_bytes <= format_.batch_bytes_max) {
-      letter.key = record.key;
-      letter.value = record.value;
-      bytes += copy_bytes;
-    } else if (format_.copy_record) {
+  static std::size_t BytesOf(const records::NewRecord& letter) {
+    std::size_t bytes =
+        kDeadLetterFramingBytes + letter.key.value_or("").size() + letter.value.value_or("").size();
+    for (const auto& header : letter.headers)
+      bytes += kDeadLetterHeaderFramingBytes + header.key.size() + header.value.value_or("").size();
+    return bytes;
+  }
+
+  // `record` is null if it was not read.
+  void Add(const DeadLetterRange& range, Offset offset, const records::RecordView* record) {
+    if (record != nullptr && format_.copy_record) {
+      if (TryAdd(range, offset, record, Content::kCopy)) return;
       LOG_BURST(WARNING, "record too large to copy to the dead-letter topic")
-          << " partition=" << range.tp << " offset=" << offset << " bytes=" << copy_bytes;
+          << " partition=" << range.tp << " offset=" << offset
+          << " bytes=" << record->size_of_fields();
+    }
+    TryAdd(range, offset, record, Content::kPosition);
+  }
+
+  // False if a copy is too large even for a batch of its own.
+  bool TryAdd(const DeadLetterRange& range, Offset offset, const records::RecordView* record,
+              Content content) {
+    std::deque<std::string> texts;
+    const auto keep = [&texts](std::string text) -> std::string_view {
+      return texts.emplace_back(std::move(text));
+    };
+    std::vector<records::HeaderView> headers = {
+        {dlq_header::kTopic, range.tp.topic},
+        {dlq_header::kPartition, keep(std::to_string(range.tp.partition.value()))},
+        {dlq_header::kOffset, keep(std::to_string(offset.value()))},
+        {dlq_header::kGroup, range.group},
+        {dlq_header::kDeliveryCount, keep(std::to_string(range.delivery_count))},
+        {dlq_header::kMessage, DeadLetterMessage(range.cause)},
+        {dlq_header::kTopicId, keep(range.topic_id.ToString())}};
+    if (record != nullptr)
+      headers.push_back({dlq_header::kTimestamp, keep(std::to_string(record->timestamp))});
+    records::NewRecord letter{.timestamp = format_.now};
+    if (content == Content::kCopy) {
+      letter.key = record->key;
+      letter.value = record->value;
+      headers.push_back({dlq_header::kCopy, "true"});
+      for (const auto& [name, value] : record->headers)
+        headers.push_back({keep(std::string(dlq_header::kCopiedPrefix).append(name)), value});
     }
     if (format_.needs_key && !letter.key) {
-      letter.key = generated_key;
-      letter.headers = headers;
+      letter.key =
+          keep(range.group + ":" + range.tp.ToString() + "@" + std::to_string(offset.value()));
+      headers.push_back({dlq_header::kGeneratedKey, "true"});
     }
+    letter.headers = headers;
+    const std::size_t bytes = BytesOf(letter);
+    if (content == Content::kCopy && records::kHeaderBytes + bytes > format_.batch_bytes_max)
+      return false;
     const std::size_t bytes_max = std::min(format_.batch_bytes_max, kDeadLetterBatchBytes);
     if (builder_.record_count() > 0 && builder_.size_in_bytes() + bytes > bytes_max) {
-      full_at_ = record.offset;
-      return;
+      full_at_ = offset;
+    } else {
+      builder_.Add(letter);
     }
-    builder_.Add(letter);
+    return true;
   }
 
   const engine::PartitionLog& source_;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include <glog/logging.h>
 
@@ -11,6 +12,7 @@
 #include "protocol/base/worker.h"
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/metadata.h"
+#include "server/base/dead_letter_topics.h"
 #include "server/base/error_mapping.h"
 #include "server/base/loops/live_tasks.h"
 #include "server/base/text.h"
@@ -23,6 +25,7 @@
 #include "server/net/client/retry.h"
 #include "server/replica/partitions/partition_table.h"
 #include "server/share/dead_letters/dead_letter_topic.h"
+#include "server/share/dead_letters/internal_dead_letters.h"
 
 namespace gneiss::server {
 namespace {
@@ -42,10 +45,10 @@ std::unexpected<Error> DlqTopicError(std::string_view topic, std::string_view pr
 }
 
 // Always fails the attempt: the retry finds the topic.
-boost::asio::awaitable<void> CreateDlqTopic(Controller* controller, std::string name,
+boost::asio::awaitable<void> CreateDlqTopic(Controller* controller,
+                                            protocol::CreateTopicsRequest::CreatableTopic topic,
                                             DeadLettersSent done) {
-  protocol::CreateTopicsRequest::CreatableTopic topic{name, -1, -1, {}, {}};
-  topic.configs = {{kDlqEnableConfig, "true"}, {"message.timestamp.type", "CreateTime"}};
+  const std::string name = topic.name;
   const auto result = co_await SubmitTopic(*controller, std::move(topic));
   std::string problem = "not created yet";
   if (result.error_message) problem += ": " + *result.error_message;
@@ -59,6 +62,7 @@ Status DlqProduceStatus(const std::string& topic, const Result<client::Produce::
   using enum protocol::ErrorCode;
   const auto error = protocol::ErrorCodeFromWire(result.error_code);
   const bool is_of_records =
+      !IsInternalDeadLetterTopic(topic) &&
       client::IsOneOf(error, {kInvalidRecord, kMessageTooLarge, kRecordListTooLarge});
   const std::string code(ToString(error));
   const auto message = client::ErrorMessageOf(result);
@@ -97,7 +101,9 @@ class DeadLetterAttempt {
         writer_(writer),
         ranges_(ranges),
         image_(parts.metadata.image()),
-        name_(Trim(GroupSetting(kDlqTopicConfig))),
+        own_topic_(Trim(GroupSetting(kDlqTopicConfig))),
+        is_internal_(own_topic_.empty() || ranges.front().form == DeadLetterForm::kInternal),
+        name_(is_internal_ ? InternalDeadLetterTopic(ranges.front().tp.topic) : own_topic_),
         done_(std::move(done)) {}
 
   std::size_t Run() {
@@ -111,14 +117,16 @@ class DeadLetterAttempt {
   }
 
   Status Start() {
-    if (name_.empty()) {
-      done_(DeadLetterProgress{.ranges = ranges_.size()});
-      return {};
-    }
-    GNEISS_RETURN_IF_ERROR(CheckDeadLetterTopicName(parts_.config, *image_, name_));
+    if (!is_internal_)
+      GNEISS_RETURN_IF_ERROR(CheckDeadLetterTopicName(parts_.config, *image_, name_));
+    const DeadLetterRange& first = ranges_.front();
+    const PartitionPtr source = parts_.partitions.Find(first.tp.topic, first.tp.partition);
+    if (source == nullptr || source->topic_id != first.topic_id)
+      return Fail(Errc::kNotLeader, "this broker does not lead the source partition");
     const auto topic = image_->FindTopic(name_);
     if (topic == nullptr || topic->partitions.empty()) return CreateTopic();
-    GNEISS_ASSIGN_OR_RETURN(batch_, BuildBatch());
+    GNEISS_ASSIGN_OR_RETURN(
+        batch_, is_internal_ ? BuildInternalBatch(*source->log, *topic) : BuildBatch(*source->log));
     if (batch_.bytes.empty()) {
       done_(batch_.progress);
       return {};
@@ -132,31 +140,49 @@ class DeadLetterAttempt {
   }
 
   Status CreateTopic() {
-    if (!ConfigBoolean(BrokerSettingInForce(parts_.config, *image_, kDlqAutoCreateConfig)))
+    protocol::CreateTopicsRequest::CreatableTopic topic{name_, -1, -1, {}, {}};
+    topic.configs = {{kDlqEnableConfig, "true"}, {"message.timestamp.type", "CreateTime"}};
+    if (is_internal_) {
+      topic = NewInternalDeadLetterTopic(parts_.config, *image_, ranges_.front().tp.topic);
+    } else if (!ConfigBoolean(BrokerSettingInForce(parts_.config, *image_, kDlqAutoCreateConfig))) {
       return DlqTopicError(name_, "does not exist");
+    }
     Supervise(parts_.tasks, parts_.loop, "dead-letter topic",
-              CreateDlqTopic(&parts_.controller, name_, std::move(done_)));
+              CreateDlqTopic(&parts_.controller, std::move(topic), std::move(done_)));
     return {};
   }
 
-  Result<DeadLetterBatch> BuildBatch() const {
+  // No failure is kInvalidRecord: there is no other form that would keep the record.
+  Result<DeadLetterBatch> BuildInternalBatch(const engine::PartitionLog& source,
+                                             const TopicImage& topic) const {
+    if (const Status usable = CheckInternalDeadLetterTopic(parts_.config, *image_, topic); !usable)
+      return DlqTopicError(name_, usable.error().detail);
+    std::vector<DeadLetterRange> ranges(ranges_.begin(), ranges_.end());
+    for (DeadLetterRange& range : ranges) range.form = DeadLetterForm::kInternal;
+    // A record that arrived compressed may not fit in a request otherwise.
+    Result<DeadLetterBatch> batch = BuildDeadLetterBatch(source, ranges,
+                                                         {.copy_record = true,
+                                                          .batch_bytes_max = SIZE_MAX,
+                                                          .codec = records::Codec::kZstd,
+                                                          .now = Clock::System().WallMs()});
+    if (!batch) return Fail(Errc::kStorage, "cannot copy the record: " + batch.error().detail);
+    batch->progress.is_internal = batch->progress.records > 0;
+    return batch;
+  }
+
+  Result<DeadLetterBatch> BuildBatch(const engine::PartitionLog& source) const {
     const ConfigMap& overrides = image_->Configs(ConfigResourceType::kTopic, name_);
     const auto enabled = overrides.find(kDlqEnableConfig);
     if (enabled == overrides.end() || !ConfigBoolean(enabled->second))
       return DlqTopicError(name_, std::string("needs ") + kDlqEnableConfig + "=true");
     const TopicConfig config = ResolveTopicConfig(parts_.config, *image_, overrides);
     if (config.link.IsCopy()) return DlqTopicError(name_, "is a cache or mirror");
-    const DeadLetterRange& first = ranges_.front();
-    const PartitionPtr source = parts_.partitions.Find(first.tp.topic, first.tp.partition);
-    if (source == nullptr || source->topic_id != first.topic_id)
-      return Fail(Errc::kNotLeader, "this broker does not lead the source partition");
     const std::int32_t bytes_max = std::min(config.max_message_bytes, config.segment_bytes);
-    return BuildDeadLetterBatch(
-        *source->log, ranges_,
-        {.copy_record = !first.is_copy_refused && ConfigBoolean(GroupSetting(kDlqCopyConfig)),
-         .needs_key = config.cleanup_compact,
-         .batch_bytes_max = static_cast<std::size_t>(bytes_max),
-         .now = Clock::System().WallMs()});
+    return BuildDeadLetterBatch(source, ranges_,
+                                {.copy_record = ConfigBoolean(GroupSetting(kDlqCopyConfig)),
+                                 .needs_key = config.cleanup_compact,
+                                 .batch_bytes_max = static_cast<std::size_t>(bytes_max),
+                                 .now = Clock::System().WallMs()});
   }
 
   Status Produce(BrokerId leader, client::Produce call) {
@@ -176,7 +202,7 @@ class DeadLetterAttempt {
       });
       return {};
     }
-    if (parts_.peers != nullptr && parts_.config.authorizer.enabled &&
+    if (parts_.peers != nullptr && parts_.config.authorizer.enabled && !is_internal_ &&
         writer_.acl_checked.insert(local->topic_id).second) {
       WarnIfPeersMayNotWrite(*parts_.peers, leader, name_);
     }
@@ -195,6 +221,8 @@ class DeadLetterAttempt {
   LocalDlqWriter& writer_;
   const std::span<const DeadLetterRange> ranges_;
   const MetadataImagePtr image_;
+  const std::string own_topic_;  // of the group
+  const bool is_internal_;
   const std::string name_;
   DeadLettersSent done_;
   DeadLetterBatch batch_;

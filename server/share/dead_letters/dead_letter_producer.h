@@ -28,9 +28,9 @@ struct DeadLetterParts {
   boost::asio::any_io_executor loop;  // on which topics are created
 };
 
-// Sends a Produce with acks=all to the leader of a group's dead-letter topic, even if that is this
-// broker, so the topic's rules apply as to any producer. Settings are read for each attempt, so a
-// fix takes effect at once.
+// Sends a Produce with acks=all to the leader of a group's dead-letter topic, or else of the
+// source's internal one, even if that is this broker, so the topic's rules apply as to any
+// producer. Settings are read for each attempt, so a fix takes effect at once.
 SendDeadLetters MakeDeadLetterProducer(DeadLetterParts parts);
 
 }  // namespace gneiss::server

@@ -66,7 +66,7 @@ class DeadLetterQueue::State : public std::enable_shared_from_this<State> {
     std::string logged_error;
     // A refused batch is split: this drops to 1, and doubles with each success.
     std::int64_t offsets_max = kOffsetsPerAttempt;
-    bool is_copy_refused = false;  // of the first offset
+    DeadLetterForm form = DeadLetterForm::kAsConfigured;  // of the first offset
   };
   using Key = std::tuple<std::string, Uuid, PartitionId>;
   using Backlogs = std::map<Key, Backlog>;
@@ -109,7 +109,7 @@ class DeadLetterQueue::State : public std::enable_shared_from_this<State> {
         job = backlog.jobs.insert(job, std::move(part));
       }
       left -= job->range.last.value() - first.value() + 1;
-      ranges.emplace_back(job->range).is_copy_refused = backlog.is_copy_refused;
+      ranges.emplace_back(job->range).form = backlog.form;
     }
     return ranges;
   }
@@ -117,7 +117,7 @@ class DeadLetterQueue::State : public std::enable_shared_from_this<State> {
   void Attempt(Backlogs::iterator it) {
     Backlog& backlog = it->second;
     if (std::erase_if(backlog.jobs, [](const Job& job) { return job.owner.expired(); }) > 0)
-      backlog.is_copy_refused = false;
+      backlog.form = DeadLetterForm::kAsConfigured;
     if (backlog.jobs.empty()) {
       backlogs_.erase(it);
       return;
@@ -135,20 +135,19 @@ class DeadLetterQueue::State : public std::enable_shared_from_this<State> {
     Count(std::get<std::string>(it->first), result);
     if (result) {
       Advance(it->second, *result);
-    } else if (result.error().code == Errc::kInvalidRecord && !it->second.is_copy_refused) {
-      it->second.is_copy_refused = std::exchange(it->second.offsets_max, 1) == 1;
-    } else if (result.error().code == Errc::kInvalidRecord) {
-      const DeadLetterRange& range = it->second.jobs.front().range;
-      LOG_BURST(ERROR,
-                "the dead-letter topic refuses even the headers; archiving without a dead letter")
-          << " group=" << Quotable(range.group) << " partition=" << range.tp
-          << " offset=" << range.first << ": " << result.error().detail;
-      it->second.is_copy_refused = false;
-      Advance(it->second, {.ranges = 1});
+    } else if (result.error().code == Errc::kInvalidRecord &&
+               it->second.form != DeadLetterForm::kInternal) {
+      OnRefused(it->second);
     } else {
       BackOff(it->second, result.error());
     }
     Schedule(it);
+  }
+
+  static void OnRefused(Backlog& backlog) {
+    if (std::exchange(backlog.offsets_max, 1) > 1) return;
+    backlog.form = backlog.form == DeadLetterForm::kAsConfigured ? DeadLetterForm::kWithoutCopy
+                                                                 : DeadLetterForm::kInternal;
   }
 
   void Count(const std::string& group, const Result<DeadLetterProgress>& result) EXCLUDES(mutex_) {
@@ -157,6 +156,7 @@ class DeadLetterQueue::State : public std::enable_shared_from_this<State> {
     DeadLetterCounters& counted = counters_[is_shown ? group : ""];
     if (result) {
       counted.written += result->records;
+      if (result->is_internal) counted.internal += result->records;
     } else {
       ++counted.failures;
     }
@@ -166,12 +166,18 @@ class DeadLetterQueue::State : public std::enable_shared_from_this<State> {
     backlog.backoff.Reset();
     backlog.logged_error.clear();
     backlog.offsets_max = std::min(2 * backlog.offsets_max, kOffsetsPerAttempt);
-    if (std::exchange(backlog.is_copy_refused, false)) {
-      const DeadLetterRange& range = backlog.jobs.front().range;
+    const DeadLetterRange& range = backlog.jobs.front().range;
+    if (progress.is_internal) {
+      LOG_BURST(WARNING, "a share group gave up records, which an internal dead-letter topic keeps")
+          << " group=" << Quotable(range.group) << " partition=" << range.tp
+          << " offset=" << range.first << " records=" << progress.records
+          << ": see kafka-dead-letters --list --source-topic " << range.tp.topic;
+    } else if (backlog.form == DeadLetterForm::kWithoutCopy) {
       LOG_BURST(WARNING, "the dead-letter topic refuses a record; only its headers are written")
           << " group=" << Quotable(range.group) << " partition=" << range.tp
           << " offset=" << range.first;
     }
+    backlog.form = DeadLetterForm::kAsConfigured;
     for (std::size_t i = 0; i < progress.ranges; ++i) {
       if (Job& job = backlog.jobs.front(); job.done && !job.owner.expired()) job.done();
       backlog.jobs.pop_front();
@@ -181,7 +187,7 @@ class DeadLetterQueue::State : public std::enable_shared_from_this<State> {
 
   static void BackOff(Backlog& backlog, const Error& error) {
     backlog.backoff.Next();
-    backlog.is_copy_refused = false;  // the topic may change meanwhile
+    backlog.form = DeadLetterForm::kAsConfigured;  // the topic may change meanwhile
     // A leader change or a topic creation is over before the backoff has grown.
     if (!backlog.backoff.is_at_max() || backlog.logged_error == error.detail) return;
     backlog.logged_error = error.detail;

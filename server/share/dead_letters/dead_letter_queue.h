@@ -16,13 +16,14 @@ namespace gneiss::server {
 
 struct DeadLetterCounters {
   std::uint64_t written = 0;   // records
+  std::uint64_t internal = 0;  // those of them in internal topics
   std::uint64_t failures = 0;  // attempts
 };
 
 using DeadLettersSent = std::move_only_function<void(Result<DeadLetterProgress>)>;
 // Makes one attempt for ranges of one share partition. Returns the bytes that are in flight until
-// the callback runs, which it does once, on any thread. kInvalidRecord: the topic refuses one of
-// the records.
+// the callback runs, which it does once, on any thread. kInvalidRecord: the group's own topic
+// refuses one of the records.
 using SendDeadLetters =
     std::function<std::size_t(std::span<const DeadLetterRange>, DeadLettersSent)>;
 

@@ -13,6 +13,9 @@ namespace gneiss::server {
 
 enum class DeadLetterCause : std::uint8_t { kRejected, kDeliveryLimit };
 
+// A dead letter takes the next form when the group's dead-letter topic refuses it.
+enum class DeadLetterForm : std::uint8_t { kAsConfigured, kWithoutCopy, kInternal };
+
 // Offsets of a share partition whose Archiving state is durable.
 struct DeadLetterRange {
   std::string group;
@@ -22,10 +25,11 @@ struct DeadLetterRange {
   Offset last;
   std::int16_t delivery_count = 0;
   DeadLetterCause cause = DeadLetterCause::kRejected;
-  bool is_copy_refused = false;  // by the dead-letter topic: write only the headers
+  DeadLetterForm form = DeadLetterForm::kAsConfigured;
 };
 
-// DeadLetterWriter produces records to the dead-letter topics of share groups (KIP-1191).
+// DeadLetterWriter produces records to the dead-letter topics of share groups (KIP-1191), or to
+// internal ones.
 // Threads: any.
 class DeadLetterWriter {
  public:
@@ -33,8 +37,7 @@ class DeadLetterWriter {
 
   virtual ~DeadLetterWriter() = default;
 
-  // Retries until the dead letters are on all in-sync replicas, the topic has refused
-  // every form of them, or the group has no dead-letter topic any more.
+  // Retries until the dead letters are on all in-sync replicas.
   // Then `done` runs on the writer's thread, and the range may be archived.
   // The range is dropped without `done` when `owner` expires or the writer stops. Does not block.
   virtual void Write(DeadLetterRange range, std::weak_ptr<const void> owner, Done done) = 0;

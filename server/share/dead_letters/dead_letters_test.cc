@@ -56,7 +56,8 @@ TEST_F(DeadLetterBatchTest, HasOnlyHeadersUnlessCopying) {
   Put({"a", "b", "c"});
   format_.copy_record = false;
   EXPECT_EQ(Build({LetterRange(1, 1)}), LetterTexts{"null"});
-  EXPECT_EQ(headers_, (LetterTexts{"jobs", "2", "1", "g", "3", "Offset rejected by client."}));
+  EXPECT_EQ(headers_, (LetterTexts{"jobs", "2", "1", "g", "3", "Offset rejected by client.",
+                                   Uuid().ToString(), "1"}));
 }
 
 TEST_F(DeadLetterBatchTest, CopiesAcrossBatchesAndSkipsMarkers) {
@@ -89,7 +90,7 @@ TEST_F(DeadLetterBatchTest, CompactedRecordsStillGetOne) {
 }
 
 TEST_F(DeadLetterBatchTest, ReportsWhereAFullBatchEnds) {
-  Put(LetterTexts(4, std::string(600, 'x')));
+  Put(LetterTexts(4, std::string(500, 'x')));
   EXPECT_EQ(Build({LetterRange(0, 0), LetterRange(1, 3)}).size(), 2U);
   EXPECT_EQ(batch_.progress.ranges, 1U);
   EXPECT_EQ(batch_.progress.next, Offset(2));
@@ -117,15 +118,18 @@ TEST(DeadLetterQueueTest, RetriesFromTheFirstUnwrittenOffset) {
   EXPECT_EQ(queue.counters().at("g").failures, 1U);
 }
 
-TEST(DeadLetterQueueTest, OnlyRefusedRecordsLoseTheirCopyOrTheirLetter) {
+TEST(DeadLetterQueueTest, OnlyRefusedRecordsLoseTheirCopyOrGoToTheInternalTopic) {
   std::string written;
   DeadLetterQueue queue([&](std::span<const DeadLetterRange> ranges, DeadLettersSent sent) {
     std::string batch;
     for (const DeadLetterRange& range : ranges) {
       for (auto offset = range.first.value(); offset <= range.last.value(); ++offset)
-        batch += range.is_copy_refused ? "-" : std::to_string(offset);
+        batch += range.form == DeadLetterForm::kWithoutCopy ? "-" : std::to_string(offset);
     }
-    if (batch.contains('4') || batch.contains('7') || ranges.front().first == Offset(7)) {
+    if (ranges.front().form == DeadLetterForm::kInternal) {
+      written += "(" + batch + ")";
+      sent(DeadLetterProgress{.ranges = 1, .records = 1, .is_internal = true});
+    } else if (batch.contains('4') || batch.contains('7') || ranges.front().first == Offset(7)) {
       sent(Fail(Errc::kInvalidRecord, "no schema id"));
     } else {
       written += batch;
@@ -134,7 +138,8 @@ TEST(DeadLetterQueueTest, OnlyRefusedRecordsLoseTheirCopyOrTheirLetter) {
     return std::size_t{1};
   });
   WriteLettersAndWait(queue, LetterRange(0, 9));
-  EXPECT_EQ(written, "0123-5689");
+  EXPECT_EQ(written, "0123-56(7)89");
+  EXPECT_EQ(queue.counters().at("g").internal, 1U);
 }
 
 TEST(DeadLetterQueueTest, StuckAndUnloadedPartitionsDelayNoOtherAndAreNotArchived) {

@@ -87,14 +87,12 @@ TEST_F(KeyOrderTest, SuccessorWaitsUntilTheAcknowledgementIsStored) {
 }
 
 TEST_F(KeyOrderTest, SuccessorWaitsUntilTheDeliveryLimitIsStored) {
-  for (const bool dead_letters : {false, true}) {
-    Load("aa", {.delivery_count_limit = 1, .dead_letters = dead_letters});
-    Fetch();
-    partition_.ReleaseMember("m", now_);
-    EXPECT_EQ(Fetch(), Offsets());
-    Write();
-    EXPECT_EQ(Fetch(), Offsets{1});
-  }
+  Load("aa", {.delivery_count_limit = 1});
+  Fetch();
+  partition_.ReleaseMember("m", now_);
+  EXPECT_EQ(Fetch(), Offsets());
+  Write();
+  EXPECT_EQ(Fetch(), Offsets{1});
 }
 
 TEST_F(KeyOrderTest, AfterALoadAnUnreadKeyBlocksAllLaterRecords) {

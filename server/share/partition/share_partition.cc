@@ -291,11 +291,17 @@ AcknowledgeOutcome SharePartition::Acknowledge(std::string_view member,
   // Only batches within the window are expanded, so that it bounds the number of ranges.
   const auto beyond =
       std::ranges::lower_bound(batches, end_offset(), {}, &ShareAcknowledgement::last_offset);
-  const auto acknowledged = AcknowledgedRanges({batches.begin(), beyond}, start_offset());
+  // A repeated acknowledgement is ignored below the start offset, and also where only a dead letter
+  // holds that back.
+  const auto open = std::ranges::find_if_not(records_.ranges(), [](const InFlightRange& range) {
+    return range.IsFinished() || (range.state == DeliveryState::kArchiving && !range.tentative);
+  });
+  const bool none_in_flight = open == records_.ranges().end();
+  const auto acknowledged =
+      AcknowledgedRanges({batches.begin(), beyond}, none_in_flight ? end_offset() : open->first);
   AcknowledgeOutcome outcome = CheckOwnership(member, acknowledged);
   if (outcome.error != ErrorCode::kNone) return outcome;
   if (beyond != batches.end()) {
-    const bool none_in_flight = records_.ranges().empty();
     return {none_in_flight ? ErrorCode::kInvalidRecordState : ErrorCode::kInvalidRequest,
             "An acknowledged offset has not been acquired."};
   }
@@ -306,7 +312,7 @@ AcknowledgeOutcome SharePartition::Acknowledge(std::string_view member,
         range.deadline = now + config_.lock_duration;
         continue;
       }
-      range.rejected = type == AcknowledgeType::kReject && config_.dead_letters;
+      range.rejected = type == AcknowledgeType::kReject;
       range.tentative = true;
       range.dirty = true;
       outcome.needs_write = true;
@@ -350,7 +356,7 @@ DeliveryState SharePartition::StateAfter(AcknowledgeType type, std::int16_t deli
     case AcknowledgeType::kReject:
       break;
   }
-  return config_.dead_letters ? DeliveryState::kArchiving : DeliveryState::kArchived;
+  return DeliveryState::kArchiving;
 }
 
 // Tentative ranges get the deadline too, so that they expire at once after a rollback.

@@ -25,7 +25,6 @@ class SharePartitionSimulation {
   explicit SharePartitionSimulation(std::uint32_t seed) : random_(seed) {
     partition_.SetConfig({.delivery_count_limit = static_cast<std::int16_t>(2 + Below(5)),
                           .max_record_locks = 20,
-                          .dead_letters = true,
                           .backoff = std::chrono::seconds(Below(2)),
                           .sparse_window = Below(2) == 0});
     for (std::int64_t next = 0; next < 200; next = log_.back().last + 1 + Below(2)) {
@@ -245,6 +244,12 @@ TEST(SparseWindowTest, MixedOutcomesBehindAHeldRecordTakeConstantSpace) {
     partition.Acknowledge("m", {&ack, 1}, false, {});
     MergeShareState(stored, partition.TakeWrite({}).value_or(ShareState()));
     partition.CompleteWrite(true, {});
+    for (const ArchivingRange& letter : partition.TakeDeadLetters()) {
+      partition.CompleteDeadLetters(letter.first, letter.last, {});
+      partition.Flush({});
+      MergeShareState(stored, partition.TakeWrite({}).value_or(ShareState()));
+      partition.CompleteWrite(true, {});
+    }
     ASSERT_EQ(stored.batches.size(), 1U);
   }
   EXPECT_EQ(SharePartition(stored, {}).Counts(23'999).waiting, 1);

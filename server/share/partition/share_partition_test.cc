@@ -97,7 +97,8 @@ TEST_F(SharePartitionTest, LateDeliveriesShrinkAndTheLastComesAlone) {
     EXPECT_EQ(Fetch("a", 500), expected);
     partition_.ReleaseMember("a", now_);
   }
-  EXPECT_EQ(partition_.start_offset(), 2);
+  EXPECT_EQ(partition_.start_offset(), 0);
+  EXPECT_EQ(partition_.Counts(16).archiving, 2);
 }
 
 TEST_F(SharePartitionTest, InvalidAcknowledgementsChangeNothing) {
@@ -168,7 +169,6 @@ TEST_F(SharePartitionTest, BackoffDoublesUpToItsMaximum) {
 }
 
 TEST_F(SharePartitionTest, ADeadLetterHoldsTheStartOffsetAndSurvivesAReload) {
-  partition_.SetConfig({.dead_letters = true});
   Fetch("a", 10);
   Ack("a", {{0, 2, {kReject, kAccept, kAccept}}});
   EXPECT_TRUE(partition_.TakeDeadLetters().empty());
@@ -176,6 +176,7 @@ TEST_F(SharePartitionTest, ADeadLetterHoldsTheStartOffsetAndSurvivesAReload) {
   EXPECT_EQ(partition_.TakeDeadLetters(), (std::vector<ArchivingRange>{{0, 0, 1, true}}));
   EXPECT_TRUE(partition_.TakeDeadLetters().empty());
   EXPECT_EQ(partition_.start_offset(), 0);
+  EXPECT_EQ(Ack("a", {{0, 2, {kReject, kAccept, kAccept}}}), ErrorCode::kNone);
   partition_.CompleteDeadLetters(0, 0, now_);
   EXPECT_EQ(partition_.start_offset(), 3);
   EXPECT_EQ(Fetch("a", 1), "3-9/1");
