@@ -15,15 +15,16 @@
 namespace gneiss::tools {
 namespace {
 
-TEST(AdminInputTest, DatesAreReadAsKafkaReadsThem) {
+TEST(AdminInputTest, DatesMeanWhatTheySay) {
   const std::string midnight = "1970-01-02T00:00:00.";
   const std::map<std::string, std::int64_t> times{
       {"000+0800", 57'600'000}, {"000+08", 57'600'000},
-      {"000+0530", 68'400'000}, {"000-05:30", 106'200'000},
-      {"000 ", 86'400'000},     {"5Z", 86'400'005},
-      {"000000", 86'400'000},   {"000 +01:00[Europe/Paris]", 82'800'000}};
+      {"000+0530", 66'600'000}, {"000-05:30", 106'200'000},
+      {"000 ", 86'400'000},     {"5Z", 86'400'500},
+      {"000123", 86'400'000},   {"000 +01:00[Europe/Paris]", 82'800'000}};
   for (const auto& [end, time] : times) EXPECT_EQ(ParseDateTime(midnight + end), time) << end;
-  for (const char* const end : {"", "000+8", "000z", "000+24:00", "123456", "000UTC", "-1"}) {
+  for (const char* const end :
+       {"", "000+8", "000z", "000+24:00", "000+053", "000Z+01", "000UTC", "-1"}) {
     EXPECT_EQ(ParseDateTime(midnight + end), std::nullopt) << end;
   }
   EXPECT_EQ(ParseDateTime(" 1970-1-2T0:0:0.0"), 86'400'000);
@@ -45,31 +46,26 @@ TEST(AdminInputTest, DurationsFollowJavasGrammar) {
   }
 }
 
-TEST(AdminInputTest, ResetsThatWorkedInEarlierReleasesStillDo) {
-  EXPECT_EQ(ParseDateTime("1970-01-01T05:30:00.000+5:30"), 0);
-  EXPECT_EQ(ReadResetPlan("o,0,-2", "g").at("g").begin()->second, -2);
-}
-
 TEST(AdminInputTest, AResetPlanIsCsv) {
   ResetPlan plan;
   plan["g"][{"o", 0}] = 1;
   for (const char* const text : {"o,0,1,", "o,0,1, \r\n\r\n", "o, +0 , 01", R"("o" ,"0","1")",
-                                 "o,,1", "g,o,0,1,", "o,0,7\no,0,1", "\xEF\xBB\xBFo,0,1"}) {
+                                 "g,o,0,1,", "o,0,1\no,0,1", "\xEF\xBB\xBFo,0,1"}) {
     EXPECT_EQ(ReadResetPlan(text, "g"), plan) << text;
   }
   for (const char* const text :
-       {"o,0,1,x", "o,0,1.0", "o;0;1", "\"o,0,1", "topic,partition,offset"}) {
+       {"o,0,1,x", "o,0,1.0", "o;0;1", "\"o,0,1", "topic,partition,offset", "o,,1", "o,0", "o,0,",
+        "o,0,null", "o,0,-1", "o,-1,0", "o,n/a,1200", "g,o,0", ",0,1", "o,0,7\no,0,1"}) {
     EXPECT_THROW(ReadResetPlan(text, "g"), Failure) << text;
   }
   const std::string group = " a,\"b";
   EXPECT_TRUE(ReadResetPlan(CsvField(group) + ",o,0,1", std::nullopt).contains(group));
 }
 
-TEST(AdminInputTest, TextAfterAJsonValueIsIgnored) {
+TEST(AdminInputTest, AJsonFileHasOneValue) {
   const std::string file = R"({"partitions":[{"topic":"o","partition":0,"offset":1}]})";
-  for (const char* const end : {"\r\n", "}", "\nEOF\n", ",", " // note"}) {
-    EXPECT_EQ(ReadOffsetsFile(file + end).size(), 1u) << end;
-  }
+  EXPECT_EQ(ReadOffsetsFile(file + " \r\n").size(), 1u);
+  EXPECT_THROW(ReadOffsetsFile(file + "\n" + file), Failure);
   EXPECT_THROW(ReadOffsetsFile(file.substr(0, file.size() - 1)), Failure);
 }
 

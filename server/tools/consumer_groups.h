@@ -38,6 +38,7 @@ std::vector<TopicPartition> PartitionsNamed(Cluster& cluster,
 ResetScope ChosenScope(Cluster& cluster, const Options& options, const std::string& group,
                        CurrentOffsets current);
 std::int64_t TimeAskedFor(const Options& options);  // by --to-datetime or --by-duration
+std::optional<std::int64_t> OffsetAskedFor(const Options& options);  // by --to-offset
 ResetPlan PlanInFile(const Options& options);
 std::map<TopicPartition, std::int64_t> NewOffsets(Cluster& cluster, const Options& options,
                                                   const ResetPlan& plan, const ResetScope& scope);

@@ -7,6 +7,7 @@
 #include <limits>
 #include <set>
 
+#include "protocol/base/clock.h"
 #include "server/tools/consumer_groups.h"
 #include "server/tools/files.h"
 #include "server/tools/group_calls.h"
@@ -126,9 +127,16 @@ Offsets Current(Cluster& cluster, const std::map<TopicPartition, Committed>& com
   return offsets;
 }
 
-Offsets FromFile(Cluster& cluster, const ResetPlan& plan, const std::string& group) {
+Offsets FromFile(Cluster& cluster, const ResetPlan& plan, const std::string& group,
+                 const std::vector<TopicPartition>& named) {
   Offsets offsets = plan.contains(group) ? plan.at(group) : Offsets();
   if (offsets.empty()) PrintGroupError("No reset plan for group " + group + " found.");
+  for (const TopicPartition& partition : RequireExisting(cluster, Keys(offsets))) {
+    if (!named.empty() && std::ranges::count(named, partition) == 0) {
+      throw IllegalArgument("The reset plan has " + partition.ToString() +
+                            ", which is not among the topics on the command line.");
+    }
+  }
   return WithinLogs(cluster, std::move(offsets));
 }
 
@@ -255,21 +263,28 @@ std::int64_t TimeAskedFor(const Options& options) {
     if (!time) {
       throw Failure("java.text.ParseException", "Unparseable date: \"" + *text + "\"");
     }
-    return *time;
+    return std::max<std::int64_t>(*time, 0);  // ListOffsets gives negative times other meanings
   }
   const std::string text = options.Get("by-duration");
   const std::optional<std::chrono::milliseconds> duration = ParseDuration(text);
   if (!duration) {
     throw Failure("java.time.format.DateTimeParseException", "Text cannot be parsed to a Duration");
   }
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  return std::chrono::duration_cast<std::chrono::milliseconds>(now).count() - duration->count();
+  if (duration->count() < 0)
+    throw IllegalArgument("--by-duration counts back from now, and must not be negative.");
+  return std::max<std::int64_t>(Clock::System().WallMs() - duration->count(), 0);
+}
+
+std::optional<std::int64_t> OffsetAskedFor(const Options& options) {
+  const std::optional<std::int64_t> offset = options.FindLong("to-offset");
+  if (offset.value_or(0) >= 0) return offset;
+  throw IllegalArgument("--to-offset must not be negative. Use --to-earliest or --to-latest.");
 }
 
 Offsets NewOffsets(Cluster& cluster, const Options& options, const ResetPlan& plan,
                    const ResetScope& scope) {
   const auto& [group, partitions, current] = scope;
-  if (const std::optional<std::int64_t> offset = options.FindLong("to-offset")) {
+  if (const std::optional<std::int64_t> offset = OffsetAskedFor(options)) {
     Offsets wanted;
     for (const TopicPartition& partition : partitions) wanted[partition] = *offset;
     return WithinLogs(cluster, std::move(wanted));
@@ -279,7 +294,10 @@ Offsets NewOffsets(Cluster& cluster, const Options& options, const ResetPlan& pl
   if (const std::optional<std::int64_t> by = options.FindLong("shift-by")) {
     return Shifted(cluster, current(cluster, group), partitions, *by);
   }
-  if (options.Has("from-file")) return FromFile(cluster, plan, group);
+  if (options.Has("from-file")) {
+    const bool is_named = options.Has("topic") || options.Has("input-topic");
+    return FromFile(cluster, plan, group, is_named ? partitions : std::vector<TopicPartition>());
+  }
   if (options.Has("to-current")) return Current(cluster, current(cluster, group), partitions);
   return AtTime(cluster, partitions, TimeAskedFor(options));
 }

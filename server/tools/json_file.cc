@@ -14,10 +14,11 @@ json::value ParseJson(std::string_view text, std::string_view complaint) {
   json::parse_options lenient;
   lenient.allow_invalid_utf8 = true;
   json::stream_parser parser({}, lenient);
-  // As in Kafka, what follows the first value is ignored.
-  parser.write_some(text.data(), text.size(), error);
+  const std::size_t used = parser.write_some(text.data(), text.size(), error);
   if (!error && !parser.done()) parser.finish(error);
   if (error) throw OperationFailed(std::string(complaint));
+  if (text.find_first_not_of(" \t\r\n", used) != text.npos)
+    throw OperationFailed("The JSON file has more text after its first value");
   return parser.release();
 }
 

@@ -2,7 +2,6 @@
 #include "server/tools/reset_plan.h"
 
 #include <algorithm>
-#include <span>
 #include <vector>
 
 #include <re2/re2.h>
@@ -30,26 +29,9 @@ std::vector<std::string> CsvFields(std::string_view line) {
   return fields;
 }
 
-// False unless the fields are a topic, a partition and an offset.
-bool AddToResetPlan(const std::string& group, std::span<const std::string> fields,
-                    ResetPlan& plan) {
-  if (fields.size() != 2 && fields.size() != 3) return false;
-  bool is_incomplete = false;
-  const auto number = [&](std::size_t index) -> std::string_view {
-    const std::string_view text = index < fields.size() ? Trim(fields[index]) : "";
-    if (!text.empty() && text != "null") return text;
-    is_incomplete = true;
-    return "0";
-  };
-  const std::optional<std::int32_t> partition = ParseInt(number(1));
-  const std::optional<std::int64_t> offset = ParseLong(number(2));
-  if (!partition || !offset) return false;
-  if (is_incomplete) {
-    Log(LogLevel::kWarn, "A missing number counts as 0 in " + server::Quotable(Join(fields, ",")),
-        "org.apache.kafka.tools.GroupOffsetsResetter");
-  }
-  plan[group][{fields[0], *partition}] = *offset;
-  return true;
+Failure WrongPlanLine(std::string_view line, const std::string& why) {
+  return {"java.lang.RuntimeException",
+          "Cannot read the line " + server::Quotable(line) + ": " + why + "."};
 }
 
 }  // namespace
@@ -59,11 +41,18 @@ ResetPlan ReadResetPlan(std::string_view text, const std::optional<std::string>&
   ResetPlan plan;
   for (const std::string_view line : Split(text, '\n')) {
     if (Trim(line).empty()) continue;
-    const std::vector<std::string> fields = CsvFields(Trim(line));
-    if (single_group && AddToResetPlan(*single_group, fields, plan)) continue;
-    if (fields.empty() || !AddToResetPlan(fields[0], std::span(fields).subspan(1), plan)) {
-      throw Failure("java.lang.RuntimeException", "Cannot read the line " + server::Quotable(line));
+    std::vector<std::string> fields = CsvFields(Trim(line));
+    if (single_group && fields.size() == 3) fields.insert(fields.begin(), *single_group);
+    if (fields.size() != 4 || fields[1].empty()) {
+      throw WrongPlanLine(line, single_group ? "expected topic,partition,offset"
+                                             : "expected group,topic,partition,offset");
     }
+    const std::int32_t partition = ParseInt(Trim(fields[2])).value_or(-1);
+    const std::int64_t offset = ParseLong(Trim(fields[3])).value_or(-1);
+    if (partition < 0 || offset < 0)
+      throw WrongPlanLine(line, "the partition and the offset must be numbers from 0 on");
+    if (plan[fields[0]].try_emplace({fields[1], partition}, offset).first->second != offset)
+      throw WrongPlanLine(line, "an earlier line has another offset for this partition");
   }
   return plan;
 }

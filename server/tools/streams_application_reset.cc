@@ -184,7 +184,7 @@ class ApplicationReset {
 
   // Empty if no option gives offsets. `positions`: those of a consumer that has never committed.
   Positions ExplicitPositions(Positions positions) {
-    if (const auto to = options_.FindLong("to-offset")) {
+    if (const auto to = OffsetAskedFor(options_)) {
       for (auto& [one, offset] : positions) offset = *to;
     } else if (const auto by = options_.FindLong("shift-by")) {
       const auto committed = CommittedOffsets(cluster_, group_);

@@ -7,33 +7,21 @@
 #include <re2/re2.h>
 
 #include "server/tools/options.h"
-#include "server/tools/text.h"
 
 namespace gneiss::tools {
 namespace {
 
 constexpr std::array<std::int64_t, 4> kDurationUnitMs{86'400'000, 3'600'000, 60'000, 1000};
 
-// "Z", "+hh:mm" or "+hh"; no zone is UTC. Java ignores what follows, even the minutes of "+0530".
+// "Z", "+hh:mm", "+hhmm" or "+hh"; no zone is UTC. Java appends a region, as "[Europe/Paris]".
 std::optional<std::chrono::minutes> ParseZone(const std::string& text) {
-  if (text.empty() || text.starts_with('Z')) return std::chrono::minutes(0);
-  std::string sign;
-  int hours = 0;
-  std::string minutes;
-  std::string ignored;
-  // Release 0.2.0 also took fields of one digit.
-  if (!RE2::FullMatch(text, R"(([-+])([01]?\d):([0-5]?\d))", &sign, &hours, &minutes) &&
-      !RE2::PartialMatch(text, R"(^([-+])([01]\d|2[0-3])(?::([0-5]\d)|:?(\d*)))", &sign, &hours,
-                         &minutes, &ignored)) {
+  std::string sign, hours, minutes;
+  if (!RE2::FullMatch(text, R"((?:(?:Z|([-+])([01]\d|2[0-3])(?::?([0-5]\d))?)(?:\[[^]]+\])?)?\s*)",
+                      &sign, &hours, &minutes)) {
     return std::nullopt;
   }
-  if (ignored.find_first_not_of('0') != std::string::npos) {
-    Log(LogLevel::kWarn,
-        "The minutes of the time zone " + text + " are ignored, as in Kafka. Write " + sign +
-            "hh:mm.",
-        "org.apache.kafka.common.utils.Utils");
-  }
-  const std::chrono::minutes offset(hours * 60 + ParseInt(minutes).value_or(0));
+  const std::chrono::minutes offset(ParseInt(hours).value_or(0) * 60 +
+                                    ParseInt(minutes).value_or(0));
   return sign == "-" ? -offset : offset;
 }
 
@@ -50,19 +38,20 @@ std::optional<std::int64_t> ParseDateTime(const std::string& text) {
   int hour = 0;
   int minute = 0;
   int second = 0;
-  int ms = 0;
+  std::string fraction;
   std::string zone_text;
-  if (!RE2::FullMatch(text, pattern, &year, &month, &day, &hour, &minute, &second, &ms,
+  if (!RE2::FullMatch(text, pattern, &year, &month, &day, &hour, &minute, &second, &fraction,
                       &zone_text)) {
     return std::nullopt;
   }
   const chrono::year_month_day date{chrono::year(year), chrono::month(month), chrono::day(day)};
   const std::optional<chrono::minutes> zone = ParseZone(zone_text);
-  if (!zone || !date.ok() || year == 0 || hour > 23 || minute > 59 || second > 59 || ms > 999) {
+  if (!zone || !date.ok() || year == 0 || hour > 23 || minute > 59 || second > 59) {
     return std::nullopt;
   }
+  fraction.resize(3, '0');
   const auto time = chrono::sys_days(date) + chrono::hours(hour) + chrono::minutes(minute) +
-                    chrono::seconds(second) + chrono::milliseconds(ms) - *zone;
+                    chrono::seconds(second) + chrono::milliseconds(*ParseInt(fraction)) - *zone;
   return time.time_since_epoch().count();
 }
 

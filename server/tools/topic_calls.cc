@@ -123,8 +123,10 @@ std::vector<TopicPartition> Existing(Cluster& cluster,
   std::set<std::string> names;
   for (const TopicPartition& partition : partitions) names.insert(partition.topic);
   std::set<TopicPartition> known;
-  for (const Topic& topic : DescribeTopics(cluster, {names.begin(), names.end()})) {
-    for (const Partition& partition : topic.partitions) known.insert({topic.name, partition.index});
+  for (const auto& topic : cluster.Metadata(std::vector(names.begin(), names.end())).topics) {
+    if (topic.error_code != ToWire(ErrorCode::kUnknownTopicOrPartition)) Check(topic.error_code);
+    for (const auto& one : topic.partitions)
+      known.insert({topic.name.value_or(""), one.partition_index});
   }
   std::vector<TopicPartition> existing;
   for (const TopicPartition& partition : partitions) {
