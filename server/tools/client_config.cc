@@ -81,6 +81,9 @@ ClientConfig::ClientConfig(ClientKind kind, const Settings& given)
     : kind_(kind), given_(ResolveClientSettings(given)) {
   const ClientKeys keys = ClientKeysOf(kind);
   TranslateLibrdkafkaSettings(keys, given_);
+  RefuseNearMisses(
+      given_, {"acks", "auto.offset.reset", "enable.auto.commit", "enable.idempotence", "group.id",
+               "isolation.level", "security.protocol", "transactional.id"});
   for (const auto& [name, key] : keys) {
     if (IsGiven(name)) {
       values_[name] = ParseClientValue(key, given_.at(name));

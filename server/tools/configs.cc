@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 
+#include "server/config/config_schema.h"
 #include "server/tools/cluster_calls.h"
 #include "server/tools/config_calls.h"
 #include "server/tools/group_calls.h"
@@ -127,10 +128,25 @@ void CheckLoggers(Cluster& cluster, const std::string& broker, const ConfigChang
                    "Invalid broker logger(s): " + Join(unknown, ","));
 }
 
+// Brokers report success for any name.
+void CheckDeletedNames(Cluster& cluster, ConfigKind kind, const std::string& entity,
+                       const ConfigChanges& changes) {
+  if (kind != ConfigKind::kTopic && kind != ConfigKind::kGroup) return;
+  for (const std::string& name : changes.deleted) {
+    if ((kind == ConfigKind::kTopic ? server::FindTopicKey(name) : server::FindGroupKey(name)) !=
+        nullptr)
+      continue;
+    const auto known = DescribeConfig(cluster, kind, entity, Synonyms::kWithout);
+    if (std::ranges::count(known, name, &ConfigEntry::name) == 0)
+      throw KafkaError("InvalidConfigurationException", "Invalid config(s): " + name);
+  }
+}
+
 void Alter(Cluster& cluster, const Entities& entities, const ConfigChanges& changes) {
   const std::string& name = entities.names.front();
   if (const Kind* kind = KindOf(entities)) {
     if (kind->kind == ConfigKind::kBrokerLogger) CheckLoggers(cluster, name, changes);
+    CheckDeletedNames(cluster, kind->kind, name, changes);
     std::vector<ConfigChange> list;
     for (const std::string& deleted : changes.deleted) list.push_back(ConfigToDelete(deleted));
     for (const auto& [added, value] : changes.added) list.push_back(ConfigToSet(added, value));

@@ -9,7 +9,9 @@ namespace gneiss::tools {
 namespace {
 
 bool IsTrue(const Properties& properties, const std::string& name) {
-  return LowerCase(TrimWhitespace(ValueOf(properties, name))) == "true";
+  const std::string value = LowerCase(TrimWhitespace(ValueOf(properties, name, "false")));
+  if (value == "true" || value == "false") return value == "true";
+  throw IllegalArgument(name + " must be true or false");
 }
 
 Failure WrongLine(std::string message) {
@@ -32,6 +34,8 @@ LineReader::LineReader(const Properties& properties)
       headers_delimiter_(ValueOf(properties, "headers.delimiter", "\t")),
       headers_separator_(ValueOf(properties, "headers.separator", ",")),
       headers_key_separator_(ValueOf(properties, "headers.key.separator", ":")) {
+  RefuseNearMisses(properties, {"parse.key", "parse.headers", "key.separator", "headers.delimiter",
+                                "headers.separator", "headers.key.separator", "null.marker"});
   if (const auto marker = properties.find("null.marker"); marker != properties.end()) {
     null_marker_ = marker->second;
   }

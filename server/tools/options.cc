@@ -90,8 +90,12 @@ const OptionSpec* Options::SpecOf(std::string_view name) const {
 void Options::Read(const Arguments& arguments) {
   for (std::size_t i = 0; i < arguments.size(); ++i) {
     std::string_view argument = arguments[i];
-    if (argument == "--") return;
-    if (!LooksLikeAnOption(argument)) continue;
+    if (argument == "--" || Trim(argument).empty()) continue;
+    if (!LooksLikeAnOption(argument)) {
+      throw Mistake("UnrecognizedOption", "'" + server::Quotable(argument) +
+                                              "' belongs to no option. Repeat the option for each "
+                                              "value, and quote a value that has spaces");
+    }
     argument.remove_prefix(argument.starts_with("--") ? 2 : 1);
     const std::size_t equals = argument.find('=');
     const std::string_view name = argument.substr(0, equals);
@@ -103,7 +107,11 @@ void Options::Read(const Arguments& arguments) {
     }
     order_.push_back(spec->name);
     std::vector<std::string>& values = values_[spec->name];
-    if (spec->takes == Takes::kNothing) continue;
+    if (spec->takes == Takes::kNothing) {
+      if (i + 1 < arguments.size() && arguments[i + 1] == "true") ++i;
+      if (equals == std::string_view::npos || argument.substr(equals + 1) == "true") continue;
+      throw Mistake("UnrecognizedOption", "Option " + std::string(name) + " takes no value");
+    }
     if (equals != std::string_view::npos) {
       values.emplace_back(argument.substr(equals + 1));
     } else if (spec->takes == Takes::kValue) {

@@ -30,7 +30,7 @@ std::vector<OptionSpec> MergeOptions(std::span<const OptionSpec> common,
                                      std::span<const OptionSpec> own);
 
 // Options reads a command line by the rules of Kafka's tools: --name value, --name=value, and one
-// dash as good as two. What is no option is ignored, as there.
+// dash as good as two. Unlike there, a stray word is a mistake.
 class Options {
  public:
   // Both kinds of mistakes end the tool with exit code 1; some of Kafka's tools print their usage

@@ -69,6 +69,13 @@ TEST(OptionsTest, MistakesAreToldInKafkasWords) {
   EXPECT_THROW(Read({"--topic", "x"}).FindInt("topic"), Failure);
 }
 
+TEST(OptionsTest, NoWordIsIgnored) {
+  EXPECT_THAT(MistakeIn({"--topic", "a", "b"}), ::testing::StartsWith("'b' belongs to no option"));
+  EXPECT_NE(MistakeIn({"--list", "false"}), "");
+  EXPECT_NE(MistakeIn({"--list=false"}), "");
+  EXPECT_EQ(MistakeIn({"--list", "true", " ", "--list=true", "", "--"}), "");
+}
+
 TEST(OptionsTest, NumbersAreReadAsJavaReadsThem) {
   EXPECT_EQ(ParseLong("+12"), 12);
   EXPECT_EQ(ParseInt("-2147483648"), INT32_MIN);

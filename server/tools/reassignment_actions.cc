@@ -90,6 +90,10 @@ std::vector<server::UsableBroker> PlacementBrokers(Cluster& cluster,
                                                    const Options& options) {
   std::vector<server::UsableBroker> brokers;
   std::size_t with_rack = 0;
+  const std::set<std::int32_t> live = cluster.NodeIds();
+  for (const std::int32_t id : ids) {
+    if (!live.contains(id)) throw CommandFailed("Unknown broker id " + std::to_string(id));
+  }
   for (const Node& node : cluster.Nodes()) {
     if (!ids.contains(node.id)) continue;
     brokers.push_back({node.id, options.Has("disable-rack-aware") ? std::nullopt : node.rack});

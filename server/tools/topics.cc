@@ -6,6 +6,8 @@
 #include <limits>
 #include <set>
 
+#include <re2/re2.h>
+
 #include "protocol/messages/create_partitions.h"
 #include "server/net/client/calls/create_topics.h"
 #include "server/tools/lists.h"
@@ -222,8 +224,12 @@ std::vector<std::string> ChosenTopics(Cluster& cluster, const Options& options) 
   const std::string wanted = options.Get("topic");
   std::optional<NameFilter> filter;
   if (options.Has("topic")) filter.emplace(wanted);
+  // As a pattern, orders.v1 would delete orders-v1 too.
+  const bool is_literal =
+      (options.Has("delete") || options.Has("alter")) && RE2::FullMatch(wanted, R"([\w.-]+)");
   std::vector<std::string> names;
   for (const Topic& topic : ListTopics(cluster)) {
+    if (is_literal && topic.name != wanted) continue;
     if (topic.internal && options.Has("exclude-internal")) continue;
     if (!filter || filter->Matches(topic.name)) names.push_back(topic.name);
   }
@@ -238,11 +244,8 @@ int RunTopics(const Arguments& arguments) {
   const Options options(kTopicsOptions, arguments, Options::OnMistake::kThrow);
   options.AnswerHelpAndVersion(arguments.empty() ? "Create, delete, describe, or change a topic."
                                                  : kAboutTopics);
-  if (options.Has("delete-config")) {
-    std::cerr
-        << "delete-config option is no longer supported and deprecated since version 4.0. The "
-           "config will be fully removed in future releases.\n";
-  }
+  if (options.Has("delete-config"))
+    options.Refuse("delete-config option is no longer supported. Use kafka-configs.");
   CheckTopicsOptions(options);
   Cluster cluster(options.Get("bootstrap-server"), ReadSettings(options.Find("command-config")));
   try {

@@ -6,6 +6,7 @@
 #include "server/tools/consumer/coordinator_formatters.h"
 #include "server/tools/consumer/deserializer.h"
 #include "server/tools/consumer/mirror_formatters.h"
+#include "server/tools/properties.h"
 #include "server/tools/text.h"
 
 namespace gneiss::tools::consumer {
@@ -114,6 +115,9 @@ Formatter WithLineEnds(Formatter formatter) {
 }  // namespace
 
 Formatter MakeFormatter(std::string_view java_class, const Properties& properties) {
+  RefuseNearMisses(properties,
+                   {"print.delivery", "print.epoch", "print.headers", "print.key", "print.offset",
+                    "print.partition", "print.timestamp", "print.value"});
   const std::string_view name = SimpleClassName(java_class);
   if (name == "DefaultMessageFormatter") return DefaultFormatter(properties);
   if (name == "LoggingMessageFormatter") return WithLogging(DefaultFormatter(properties));
