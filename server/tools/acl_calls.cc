@@ -103,7 +103,8 @@ void CreateAcls(Cluster& cluster, const AclResource& resource, const std::set<Ac
   }
 }
 
-void DeleteAcls(Cluster& cluster, const AclResource& filter, const std::set<AclEntry>& entries) {
+std::size_t DeleteAcls(Cluster& cluster, const AclResource& filter,
+                       const std::set<AclEntry>& entries) {
   DeleteAclsRequest request;
   const auto add = [&](const std::optional<std::string>& principal,
                        const std::optional<std::string>& host, std::int8_t operation,
@@ -115,9 +116,13 @@ void DeleteAcls(Cluster& cluster, const AclResource& filter, const std::set<AclE
   for (const AclEntry& entry : entries) {
     add(entry.principal, entry.host, NumberOf(entry.operation), NumberOf(entry.permission));
   }
+  std::size_t deleted = 0;
   for (const auto& result : cluster.Call<DeleteAclsResponse>(request).filter_results) {
     Check(result.error_code, result.error_message);
+    for (const auto& acl : result.matching_acls) Check(acl.error_code, acl.error_message);
+    deleted += result.matching_acls.size();
   }
+  return deleted;
 }
 
 }  // namespace gneiss::tools

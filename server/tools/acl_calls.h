@@ -50,7 +50,8 @@ std::string_view TypeName(AclResourceType type);
 // Nothing as a filter: all.
 Acls DescribeAcls(Cluster& cluster, const std::optional<AclResource>& filter);
 void CreateAcls(Cluster& cluster, const AclResource& resource, const std::set<AclEntry>& entries);
-// No entries: all of them.
-void DeleteAcls(Cluster& cluster, const AclResource& filter, const std::set<AclEntry>& entries);
+// No entries: all of them. Returns how many it has deleted.
+std::size_t DeleteAcls(Cluster& cluster, const AclResource& filter,
+                       const std::set<AclEntry>& entries);
 
 }  // namespace gneiss::tools

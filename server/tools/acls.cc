@@ -275,6 +275,26 @@ bool Confirm(const Options& options, const std::string& question) {
                 "The removal was not confirmed. Without a terminal, use --force.");
 }
 
+// After a removal that found nothing: it was probably meant for an ACL with another operation,
+// host or pattern type, which is still in force.
+void RefuseSimilarAcls(Cluster& cluster, const AclResource& filter,
+                       const std::set<AclEntry>& entries) {
+  const auto is_similar = [&entries](const AclEntry& kept) {
+    return entries.empty() || std::ranges::any_of(entries, [&kept](const AclEntry& entry) {
+             return entry.principal == kept.principal && entry.permission == kept.permission &&
+                    (entry.operation == kept.operation || entry.operation == AclOperation::kAll ||
+                     kept.operation == AclOperation::kAll);
+           });
+  };
+  for (const auto& [resource, kept] :
+       DescribeAcls(cluster, AclResource{filter.type, filter.name, AclPatternType::kMatch})) {
+    const auto similar = std::ranges::find_if(kept, is_similar);
+    if (similar == kept.end() || (entries.empty() && resource.name != filter.name)) continue;
+    throw CommandFailed("No ACL was removed, and " + resource.ToString() + " still has " +
+                        similar->ToString() + ". Name its operation, host and pattern type.");
+  }
+}
+
 void RemoveAcls(Cluster& cluster, const Options& options) {
   for (const auto& [filter, entries] : ReadAcls(options)) {
     const std::string question =
@@ -282,7 +302,8 @@ void RemoveAcls(Cluster& cluster, const Options& options) {
                               filter.ToString() + "`? (y/n)"
                         : "Are you sure you want to remove ACLs: \n " + Lines(entries) +
                               "\n from resource filter `" + filter.ToString() + "`? (y/n)";
-    if (Confirm(options, question)) DeleteAcls(cluster, filter, entries);
+    if (Confirm(options, question) && DeleteAcls(cluster, filter, entries) == 0)
+      RefuseSimilarAcls(cluster, filter, entries);
   }
 }
 

@@ -4,6 +4,7 @@
 #include <array>
 #include <atomic>
 #include "protocol/messages/init_producer_id.h"
+#include "protocol/messages/list_groups.h"
 #include "protocol/messages/share_group_heartbeat.h"
 #include "protocol/records/record_batch.h"
 #include "server/net/client/calls/metadata.h"
@@ -246,6 +247,15 @@ TEST_F(ToolClusterTest, ATransactionalProducerFollowsItsCoordinatorForMaxBlockMs
   next_error_ = ErrorCode::kConcurrentTransactions;
   EXPECT_THAT([&] { init("0"); }, ::testing::ThrowsMessage<Failure>(
                                       ::testing::StartsWith("Timeout expired after 0ms")));
+}
+
+TEST_F(ToolClusterTest, GroupsAreNotListedWhileACoordinatorIsMissing) {
+  On<PlainCall<protocol::ListGroupsRequest, protocol::ListGroupsResponse>>(
+      [](int, const auto&, auto&) {});
+  EXPECT_TRUE(ListGroups(cluster_).empty());
+  owner_ = -1;
+  cluster_.set_call_time(std::chrono::milliseconds(50));
+  EXPECT_THROW(ListGroups(cluster_), Failure);
 }
 
 TEST_F(ToolClusterTest, FailuresHaveJavasWords) {

@@ -114,18 +114,16 @@ void PrintGroups(Cluster& cluster, const Options& options) {
   for (const Group& group : groups) print(group.id, group.type, group.state);
 }
 
-void ValidateRegex(const std::string& regex) {
+bool ValidateRegex(const std::string& regex) {
   const Result<server::TopicPattern> pattern = server::TopicPattern::Parse(regex);
   std::cout << "The regular expression `" << regex << "` is "
             << (pattern ? "valid" : "invalid: " + pattern.error().detail) << ".\n";
+  return pattern.has_value();
 }
 
-// False if nothing of what was asked was done.
+// False unless all that was asked was done.
 bool ManageGroups(const Options& options) {
-  if (options.Has("validate-regex")) {
-    ValidateRegex(options.Get("validate-regex"));
-    return true;
-  }
+  if (options.Has("validate-regex")) return ValidateRegex(options.Get("validate-regex"));
   Cluster cluster(options.Get("bootstrap-server"), ReadSettings(options.Find("command-config")));
   cluster.set_call_time(std::chrono::milliseconds(options.FindLong("timeout").value_or(30'000)));
   if (options.Has("delete")) {

@@ -19,7 +19,7 @@ namespace gneiss::tools {
 std::vector<std::string> ChosenGroups(Cluster& cluster, const Options& options);
 
 void DescribeGroups(Cluster& cluster, const Options& options);
-// Both return false if they did nothing of what was asked.
+// Both return false unless they did all that was asked.
 bool ResetOffsets(Cluster& cluster, const Options& options);
 bool DeleteOffsetsOfGroup(Cluster& cluster, const std::string& group,
                           const std::vector<std::string>& topics);
@@ -42,6 +42,8 @@ std::optional<std::int64_t> OffsetAskedFor(const Options& options);  // by --to-
 ResetPlan PlanInFile(const Options& options);
 std::map<TopicPartition, std::int64_t> NewOffsets(Cluster& cluster, const Options& options,
                                                   const ResetPlan& plan, const ResetScope& scope);
+// Of --all-groups, some may have nothing to reset.
+bool HasOffsetsForAll(const Options& options, const ResetPlan& groups);
 void PrintNewOffsets(const Options& options, const ResetPlan& groups);  // as CSV with --export
 
 // "topic" or "topic:0,1,2" as partitions; a topic alone stands for all of its partitions.

@@ -331,16 +331,25 @@ TopicArgument ParseTopicArgument(const std::string& text) {
 bool ResetOffsets(Cluster& cluster, const Options& options) {
   const ResetPlan plan = PlanInFile(options);
   std::map<std::string, Offsets> groups;
+  std::size_t failed = 0;
   for (const std::string& group : ChosenGroups(cluster, options)) {
     Offsets& offsets = groups[group];
-    if (!IsInactive(cluster, group)) continue;
+    if (!IsInactive(cluster, group)) {
+      ++failed;
+      continue;
+    }
     offsets =
         NewOffsets(cluster, options, plan, ChosenScope(cluster, options, group, CommittedOffsets));
     if (options.Has("execute")) CommitOffsets(cluster, group, offsets);
   }
   PrintNewOffsets(options, groups);
-  return groups.empty() ||
-         std::ranges::any_of(groups, [](const auto& group) { return !group.second.empty(); });
+  return failed == 0 && HasOffsetsForAll(options, groups);
+}
+
+bool HasOffsetsForAll(const Options& options, const ResetPlan& groups) {
+  const auto empty =
+      std::ranges::count_if(groups, [](const auto& group) { return group.second.empty(); });
+  return empty == 0 || (options.Has("all-groups") && empty < std::ssize(groups));
 }
 
 bool DeleteOffsetsOfGroup(Cluster& cluster, const std::string& group,
@@ -364,7 +373,8 @@ bool DeleteOffsetsOfGroup(Cluster& cluster, const std::string& group,
     for (const TopicPartition& partition : partitions) outcomes.emplace(partition, failure);
   }
   Print(outcomes);
-  return std::ranges::any_of(outcomes, [](const auto& outcome) { return !outcome.second; });
+  return !outcomes.empty() &&
+         std::ranges::all_of(outcomes, [](const auto& outcome) { return !outcome.second; });
 }
 
 }  // namespace gneiss::tools

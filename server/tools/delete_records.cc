@@ -41,7 +41,7 @@ int RunDeleteRecords(const Arguments& arguments) {
       std::cout << "low_watermark: " << std::get<std::int64_t>(result) << "\n";
     }
   }
-  return AllFailed(results) ? 1 : 0;
+  return AnyFailed(results) ? 1 : 0;
 }
 
 }  // namespace gneiss::tools

@@ -147,7 +147,7 @@ void PrintOffsets(const Options& options) {
     }
   }
   for (const auto& [partition, line] : lines) std::cout << line << "\n";
-  if (AllFailed(results)) throw Exit{1};
+  if (AnyFailed(results)) throw Exit{1};
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "protocol/messages/leave_group.h"
 #include "protocol/messages/list_groups.h"
 #include "protocol/messages/offset_delete.h"
+#include "server/base/internal_topic_names.h"
 #include "server/net/client/calls/offset_commit.h"
 #include "server/net/client/calls/offset_fetch.h"
 #include "server/tools/text.h"
@@ -139,6 +140,7 @@ std::vector<Group> ListGroups(Cluster& cluster) {
                           Capitalised(group.group_type)});
       }
     }
+    RequireAllCoordinators(cluster, server::kOffsetsTopic);
     std::ranges::sort(groups, {}, &Group::id);
     return groups;
   });

@@ -150,7 +150,7 @@ bool DeleteAndReport(const std::string& type, const std::vector<std::string>& gr
     std::cout << "\nThese " << type
               << " groups were deleted successfully: " << Join(deleted, ", ", ForTerminal) << "\n";
   }
-  return !deleted.empty();
+  return false;
 }
 
 void ReportGroupFailure(const Options& options, const std::string& type, const Failure& failure) {

@@ -13,6 +13,7 @@
 #include "server/commands/tool_command.h"
 #include "server/net/client/client_properties.h"
 #include "server/security/kerberos_login.h"
+#include "server/tools/consumer/record_output.h"
 #include "server/tools/failure.h"
 #include "server/tools/text.h"
 #include "server/tools/tool_scripts.h"
@@ -115,8 +116,10 @@ int Main(int argc, char** argv) {
   const Arguments arguments(argv + first, argv + argc);
   HideSecrets(argc, argv);
   const int code = Run(*tool, arguments);
-  std::cout.flush();
-  return code;
+  // A reader that has closed its pipe wants no more.
+  if (std::cout.flush() || consumer::IsOutputClosed()) return code;
+  std::cerr << "Cannot write the output.\n";
+  return std::max(code, 1);
 }
 
 }  // namespace

@@ -150,10 +150,16 @@ void StartLogDirMoves(Cluster& cluster, LogDirAssignment pending,
   if (!started) FailAction(started.error().detail);
 }
 
-// Returns whether any reassignment is in progress, also one that is not in the file.
-bool PrintPartitionStatus(Cluster& cluster, const ReassignmentFile& file) {
+struct MoveStatus {
+  bool is_unfinished = false;
+  bool has_failed = false;  // something is not at its target, and not on its way there
+};
+
+// A reassignment that is not in the file counts as unfinished too.
+MoveStatus PrintPartitionStatus(Cluster& cluster, const ReassignmentFile& file) {
   const Reassignments in_progress = ListReassignments(cluster, std::nullopt);
   ReplicaAssignment current = CurrentAssignment(cluster, file.Topics());
+  MoveStatus status{.is_unfinished = !in_progress.empty()};
   std::cout << "Status of partition reassignment:\n";
   for (const auto& [partition, target] : file.replicas) {
     const std::string name = partition.ToString();
@@ -162,12 +168,13 @@ bool PrintPartitionStatus(Cluster& cluster, const ReassignmentFile& file) {
     } else if (current[partition] == target) {
       std::cout << "Reassignment of partition " << name << " is completed.\n";
     } else {
+      status.has_failed = true;
       std::cout << "There is no active reassignment of partition " << name
                 << ", but replica set is " << Join(current[partition], ",") << " rather than "
                 << Join(target, ",") << ".\n";
     }
   }
-  return !in_progress.empty();
+  return status;
 }
 
 std::string LogDirMoveStatus(const ReplicaOnBroker& replica, const ReplicaLogDirs& dirs,
@@ -190,16 +197,17 @@ std::string LogDirMoveStatus(const ReplicaOnBroker& replica, const ReplicaLogDir
          target + ".";
 }
 
-// Returns whether any of the moves is unfinished.
-bool PrintLogDirStatus(Cluster& cluster, const LogDirAssignment& targets) {
+MoveStatus PrintLogDirStatus(Cluster& cluster, const LogDirAssignment& targets) {
   std::vector<std::string> lines;
-  bool unfinished = false;
+  MoveStatus status;
   for (const auto& [replica, dirs] : DescribeReplicaLogDirs(cluster, KeysIn(targets))) {
     lines.push_back(LogDirMoveStatus(replica, dirs, targets.at(replica)));
-    if (!dirs.current || dirs.future) unfinished = true;
+    if (!dirs.current || dirs.future) status.is_unfinished = true;
+    if (dirs.current && dirs.future.value_or(*dirs.current) != targets.at(replica))
+      status.has_failed = true;
   }
   std::cout << Join(lines, "\n") << "\n";
-  return unfinished;
+  return status;
 }
 
 void CancelPartitionMoves(Cluster& cluster, const ReassignmentFile& file) {
@@ -279,10 +287,11 @@ void ExecuteReassignment(Cluster& cluster, const Options& options) {
 
 void VerifyReassignment(Cluster& cluster, const Options& options) {
   const ReassignmentFile file = ReassignmentFileOf(options);
-  const bool partitions_move = PrintPartitionStatus(cluster, file);
-  const bool logs_move = PrintLogDirStatus(cluster, file.log_dirs);
-  if (partitions_move || logs_move || options.Has("preserve-throttles")) return;
-  ClearThrottles(cluster, file);
+  const MoveStatus partitions = PrintPartitionStatus(cluster, file);
+  const MoveStatus logs = PrintLogDirStatus(cluster, file.log_dirs);
+  if (!partitions.is_unfinished && !logs.is_unfinished && !options.Has("preserve-throttles"))
+    ClearThrottles(cluster, file);
+  if (partitions.has_failed || logs.has_failed) throw Exit{1};
 }
 
 void CancelReassignment(Cluster& cluster, const Options& options) {

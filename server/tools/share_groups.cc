@@ -203,13 +203,13 @@ bool DeleteShareOffsets(Cluster& cluster, const Options& options,
   for (const std::string& topic : options.All("topic"))
     request.topics.emplace_back().topic_name = topic;
   std::vector<Row> rows;
-  bool has_deleted = false;
+  std::size_t deleted = 0;
   try {
     cluster.AtCoordinator({request.group_id}, [&](std::int32_t node) {
       const auto response = cluster.Call<protocol::DeleteShareGroupOffsetsResponse>(request, node);
       Check(response.error_code, response.error_message);
       for (const auto& topic : response.responses) {
-        has_deleted = has_deleted || topic.error_code == 0;
+        if (topic.error_code == 0) ++deleted;
         rows.push_back(
             {topic.topic_name,
              topic.error_code == 0
@@ -226,7 +226,7 @@ bool DeleteShareOffsets(Cluster& cluster, const Options& options,
   std::ranges::sort(rows);
   std::cout << "\n";
   PrintGroupTable(options, {{"TOPIC"}, {"STATUS"}}, rows);
-  return has_deleted;
+  return deleted > 0 && deleted == rows.size();
 }
 
 }  // namespace

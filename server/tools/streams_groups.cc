@@ -90,6 +90,7 @@ bool ResetStreamsOffsets(Cluster& cluster, const Options& options,
                          const std::vector<std::string>& groups) {
   const ResetPlan plan = PlanInFile(options);
   ResetPlan reset;
+  std::size_t failed = 0;
   for (const std::string& id : groups) {
     auto& offsets = reset[id];
     DescribedStreamsGroup group;
@@ -101,6 +102,7 @@ bool ResetStreamsOffsets(Cluster& cluster, const Options& options,
     }
     if (!group.members.empty()) {
       PrintActiveGroupError(id, group.group_state);
+      ++failed;
       continue;
     }
     const std::vector<std::string> internal = ChosenInternalTopics(options, group);
@@ -110,6 +112,7 @@ bool ResetStreamsOffsets(Cluster& cluster, const Options& options,
     const auto is_input = [&](const TopicPartition& one) { return input.contains(one.topic); };
     if (!std::ranges::all_of(scope.partitions, is_input)) {
       PrintGroupError("One or more topics are not part of the group '" + id + "'.");
+      ++failed;
       continue;
     }
     offsets = NewOffsets(cluster, options, plan, scope);
@@ -118,8 +121,7 @@ bool ResetStreamsOffsets(Cluster& cluster, const Options& options,
     DeleteInternalTopics(cluster, internal);
   }
   PrintNewOffsets(options, reset);
-  return groups.empty() ||
-         std::ranges::any_of(reset, [](const auto& entry) { return !entry.second.empty(); });
+  return failed == 0 && HasOffsetsForAll(options, reset);
 }
 
 bool DeleteStreamsOffsets(Cluster& cluster, const Options& options,

@@ -135,6 +135,17 @@ std::vector<TopicPartition> Existing(Cluster& cluster,
   return existing;
 }
 
+void RequireAllCoordinators(Cluster& cluster, const std::string& topic) {
+  for (const auto& found : cluster.Metadata(std::vector{topic}).topics) {
+    for (const auto& partition : found.partitions) {
+      if (partition.leader_id >= 0) continue;
+      throw Failure::Of(ToWire(ErrorCode::kCoordinatorNotAvailable),
+                        "The list would be incomplete: " + topic + "-" +
+                            std::to_string(partition.partition_index) + " has no leader.");
+    }
+  }
+}
+
 ByTopic GroupByTopic(const std::vector<TopicPartition>& partitions) {
   ByTopic topics;
   for (const TopicPartition& partition : partitions) {

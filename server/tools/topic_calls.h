@@ -60,6 +60,10 @@ void DeleteTopics(Cluster& cluster, const std::vector<std::string>& names);
 std::vector<TopicPartition> Existing(Cluster& cluster,
                                      const std::vector<TopicPartition>& partitions);
 
+// Throws a retriable failure while a partition of a coordinator's topic has no leader: no broker
+// would list its groups or transactions. A caller who may not describe the topic cannot tell.
+void RequireAllCoordinators(Cluster& cluster, const std::string& topic);
+
 using client::kEarliest;
 using client::kLatest;
 
@@ -137,12 +141,10 @@ std::map<TopicPartition, T> AllOf(const PerPartition<T>& results) {
   return values;
 }
 
-// Whether there are results, and all are failures.
 template <class T>
-bool AllFailed(const PerPartition<T>& results) {
-  return !results.empty() && std::ranges::all_of(results, [](const auto& result) {
-    return std::holds_alternative<Failure>(result.second);
-  });
+bool AnyFailed(const PerPartition<T>& results) {
+  return std::ranges::any_of(
+      results, [](const auto& result) { return std::holds_alternative<Failure>(result.second); });
 }
 
 }  // namespace gneiss::tools

@@ -7,6 +7,7 @@
 #include "protocol/messages/init_producer_id.h"
 #include "protocol/messages/list_transactions.h"
 #include "protocol/messages/write_txn_markers.h"
+#include "server/base/internal_topic_names.h"
 
 namespace gneiss::tools {
 namespace {
@@ -70,6 +71,7 @@ std::vector<TransactionListing> ListTransactions(Cluster& cluster,
             {known.transactional_id, node.id, known.producer_id, known.transaction_state});
       }
     }
+    RequireAllCoordinators(cluster, server::kTransactionTopic);
     return found;
   });
 }
