@@ -8,4 +8,7 @@ namespace gneiss::tools {
 // The content of a file that an option names; throws Failure if it cannot be read.
 std::string ReadFile(const std::string& path);
 
+// True once the reader of a pipe has closed it, as `head` does.
+bool IsOutputClosed();
+
 }  // namespace gneiss::tools

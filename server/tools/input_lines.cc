@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <system_error>
 
 #include <poll.h>
 #include <unistd.h>
@@ -21,7 +22,11 @@ bool InputLines::Fill() {
     buffer_.resize(kChunkBytes);
     const ssize_t size = ::read(fd_, buffer_.data(), buffer_.size());
     if (size < 0 && (errno == EINTR || errno == EAGAIN)) continue;
-    buffer_.resize(size < 0 ? 0 : static_cast<std::size_t>(size));
+    if (size < 0) {
+      throw Failure("java.io.IOException",
+                    "Cannot read the input: " + std::generic_category().message(errno));
+    }
+    buffer_.resize(static_cast<std::size_t>(size));
     at_ = 0;
     return !buffer_.empty();
   }

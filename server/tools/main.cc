@@ -13,8 +13,8 @@
 #include "server/commands/tool_command.h"
 #include "server/net/client/client_properties.h"
 #include "server/security/kerberos_login.h"
-#include "server/tools/consumer/record_output.h"
 #include "server/tools/failure.h"
+#include "server/tools/files.h"
 #include "server/tools/text.h"
 #include "server/tools/tool_scripts.h"
 #include "server/tools/tools.h"
@@ -117,7 +117,7 @@ int Main(int argc, char** argv) {
   HideSecrets(argc, argv);
   const int code = Run(*tool, arguments);
   // A reader that has closed its pipe wants no more.
-  if (std::cout.flush() || consumer::IsOutputClosed()) return code;
+  if (std::cout.flush() || IsOutputClosed()) return code;
   std::cerr << "Cannot write the output.\n";
   return std::max(code, 1);
 }

@@ -9,6 +9,7 @@
 #include "server/tools/consumer/consumer.h"
 #include "server/tools/consumer/formatter.h"
 #include "server/tools/consumer/record_output.h"
+#include "server/tools/files.h"
 #include "server/tools/stop_signal.h"
 #include "server/tools/text.h"
 
@@ -112,7 +113,7 @@ class PrintLoop {
 
   std::int64_t count() const { return count_; }
 
-  // Returns the exit code. As in Kafka, it is 0 after an error of the consumer.
+  // Returns the exit code.
   int Run(consumer::RecordSource& client) {
     while (count_max_ == -1 || count_ < count_max_) {
       Records polled = Receive(client);
@@ -126,7 +127,7 @@ class PrintLoop {
       count_ += static_cast<std::int64_t>(written);
       if (written < ends_.size()) {
         if (StopSignalReceived() == 0) ReportClosedOutput();
-        break;
+        return IsOutputClosed() ? 0 : 1;
       }
       if (failure) {
         ++count_;
@@ -134,7 +135,7 @@ class PrintLoop {
         return 1;
       }
     }
-    return 0;
+    return has_failed_ ? 1 : 0;
   }
 
  private:
@@ -145,7 +146,7 @@ class PrintLoop {
   }
 
   // None: it is time to end.
-  Records Receive(consumer::RecordSource& client) const {
+  Records Receive(consumer::RecordSource& client) {
     constexpr std::string_view kTerminating =
         "Error processing message, terminating consumer process: ";
     const steady_clock::time_point started = steady_clock::now();
@@ -154,15 +155,19 @@ class PrintLoop {
         if (const Records polled = client.Poll(kPause); !polled.empty()) return polled;
       } catch (const Failure& failure) {
         LogConsumerError(kTerminating, failure.ToString());
+        has_failed_ = true;
         break;
       }
       const auto waited =
           std::chrono::floor<std::chrono::milliseconds>(steady_clock::now() - started);
       if (timeout_ >= 0 && waited.count() >= timeout_) {
-        LogConsumerError(kTerminating, "org.apache.kafka.common.errors.TimeoutException");
+        const std::optional<std::string> why = client.WhyNotAtEnd();
+        has_failed_ = why.has_value();
+        LogConsumerError(kTerminating, "org.apache.kafka.common.errors.TimeoutException" +
+                                           (why ? ": There may be more records: " + *why : ""));
         break;
       }
-      if (consumer::IsOutputClosed()) {
+      if (IsOutputClosed()) {
         ReportClosedOutput();
         break;
       }
@@ -194,6 +199,7 @@ class PrintLoop {
   const std::int64_t count_max_;
   const std::int64_t timeout_;
   std::int64_t count_ = 0;
+  bool has_failed_ = false;
   std::string text_;
   std::vector<std::size_t> ends_;
 };
@@ -224,7 +230,9 @@ int PrintRecords(const Options& options,
   CatchStopSignals();
   int code = 0;
   try {
-    code = loop.Run(*open());
+    const std::unique_ptr<consumer::RecordSource> client = open();
+    code = loop.Run(*client);
+    if (!client->Close()) code = 1;
   } catch (const Failure& failure) {
     LogConsumerError(kUnknownConsumerError, failure.Trace());
     return 1;

@@ -46,8 +46,13 @@ void CheckConsoleConsumerOptions(const Options& options) {
 Settings ConsumerSettings(const Options& options) {
   Settings settings = ConsoleClientSettings(options, "consumer.config");
   const bool from_beginning = options.Has("from-beginning");
+  // A jump to the end would skip records that the command asks for.
+  const std::string offset =
+      LowerCase(options.Get("offset", from_beginning ? "earliest" : "latest"));
   const std::string& reset =
-      settings.try_emplace("auto.offset.reset", from_beginning ? "earliest" : "latest")
+      settings
+          .try_emplace("auto.offset.reset",
+                       offset == "earliest" || offset == "latest" ? offset : "none")
           .first->second;
   if (from_beginning && reset != "earliest") {
     std::cerr << "Can't simultaneously specify --from-beginning and 'auto.offset.reset=" << reset

@@ -54,21 +54,40 @@ Consumer::Consumer(const ClientConfig& config, Subscription subscription)
   if (state_->group_id) state_->Spawn([member](ConsumerState&) { member->Run(); });
 }
 
-Consumer::~Consumer() {
+bool Consumer::Close() {
   constexpr milliseconds kCloseTimeout{30'000};
   ConsumerState& state = *state_;
   const steady_clock::time_point end =
       steady_clock::now() + std::min(kCloseTimeout, state.request_timeout);
+  bool is_committed = true;
   {
     const MutexLock lock(state.mutex);
+    if (state.is_closing()) return !state.HasUncommittedOffsets();
     state.workers.RequestStop();
     state.wake_workers.NotifyAll();
     while (state.in_group && steady_clock::now() < end)
       state.wake_application.WaitFor(state.mutex, end - steady_clock::now());
-    if (state.HasUncommittedOffsets())
-      state.warnings.emplace_back("The last offsets could not be committed");
+    is_committed = !state.HasUncommittedOffsets();
+    if (!is_committed) state.warnings.emplace_back("The last offsets could not be committed");
   }
   LogWarnings();
+  return is_committed;
+}
+
+std::optional<std::string> Consumer::WhyNotAtEnd() const {
+  ConsumerState& state = *state_;
+  const MutexLock lock(state.mutex);
+  if (state.metadata->request == 0) return "no broker has responded";
+  if (!state.pattern && state.metadata->PartitionCount(state.subscription.topic) == 0)
+    return "topic " + state.subscription.topic + " was not found";
+  if (state.group_id && state.metrics.rebalances == 0 && !state.metadata->subscribed.empty())
+    return "the group has assigned no partitions yet";
+  for (const auto& [partition, assigned] : state.partitions) {
+    const FetchState& fetch = assigned.fetch;
+    if (!fetch.end || (fetch.position && fetch.position->offset < *fetch.end))
+      return partition.ToString() + " was not read to its end";
+  }
+  return std::nullopt;
 }
 
 void Consumer::LogWarnings() {

@@ -18,13 +18,15 @@ class Consumer final : public RecordSource {
  public:
   // Throws Failure for invalid settings.
   Consumer(const ClientConfig& config, Subscription subscription);
-  // Commits and leaves the group. It waits 30 s at most.
-  ~Consumer() override;
+  ~Consumer() override { Close(); }
   Consumer(const Consumer&) = delete;
   Consumer& operator=(const Consumer&) = delete;
 
   std::span<const ConsumerRecord> Poll(milliseconds wait) override;
   void Acknowledge(std::size_t count) override;
+  std::optional<std::string> WhyNotAtEnd() const override;
+  // Commits and leaves the group. It waits 30 s at most.
+  bool Close() override;
 
   ConsumerMetrics Metrics() const;
 

@@ -87,7 +87,8 @@ class ConsumerPerfTest {
     if (interval_ms_ <= 0) throw IllegalArgument("Reporting interval must be greater than 0.");
   }
 
-  void Run() {
+  // False if it has timed out.
+  bool Run() {
     if (!options_.Has("hide-header")) {
       std::cout << (detailed_ ? "time, threadId" : "start.time, end.time")
                 << ", data.consumed.in.MB, MB.sec, data.consumed.in.nMsg, nMsg.sec, "
@@ -106,6 +107,7 @@ class ConsumerPerfTest {
     if (!detailed_) PrintLine(start_time + ", " + TimeOfDay(), {});
     if (options_.Has("print-metrics"))
       PrintConsumerMetrics(client.Metrics(), config.String("client.id"));
+    return total_.records >= records_wanted_;
   }
 
  private:
@@ -202,12 +204,11 @@ int RunConsumerPerfTest(const Arguments& arguments) {
   CheckConsumerPerfOptions(options);
   CatchStopSignals();
   try {
-    ConsumerPerfTest(options).Run();
+    consumer::ExitProcess(ConsumerPerfTest(options).Run() ? 0 : 1);
   } catch (const Failure& failure) {
     std::cerr << failure.Report() << "\n";
     consumer::ExitProcess(1);
   }
-  consumer::ExitProcess(0);
 }
 
 }  // namespace gneiss::tools

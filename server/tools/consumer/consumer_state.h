@@ -49,6 +49,7 @@ struct ClusterMetadata {
 struct FetchState {
   std::optional<Position> position;      // none: to be reset
   std::optional<std::int64_t> reset_to;  // a timestamp that overrides auto.offset.reset once
+  std::optional<std::int64_t> end;       // as of the last response; none after an error
   std::int32_t validated_epoch = -1;     // the leader epoch in which the position is known to exist
   std::int32_t read_replica = -1;        // preferred by the leader (KIP-392)
   steady_clock::time_point read_replica_expires;

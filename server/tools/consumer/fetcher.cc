@@ -117,6 +117,7 @@ class Fetcher {
   }
 
   void BackOff(FetchTask& task) {
+    task.end.reset();
     task.read_replica = -1;
     task.retry_at = steady_clock::now() + state_.retry_backoff;
     state_.RequestMetadata();
@@ -195,6 +196,7 @@ class Fetcher {
       const TopicPartition& partition = (asked++)->tp;
       FetchTask* task = Accept(partition, listed.error_code);
       // Without a record after the timestamp, the lookup is repeated until there is one.
+      if (task != nullptr && listed.offset < 0) task->end = 0;
       if (task != nullptr && listed.offset >= 0) Seek(partition, *task, {listed.offset, -1});
     }
     return {};
@@ -258,6 +260,7 @@ class Fetcher {
       if (next == tasks_.end()) next = tasks_.begin();
       const auto& [partition, task] = *next;
       if (!task.position || task.NeedsValidation()) continue;
+      if (!task.end) request.wait_ms = 0;  // a short --timeout-ms needs to know it
       request.partitions.push_back(
           {partition, Offset(task.position->offset), LeaderEpoch(task.leader_epoch)});
     }
@@ -295,6 +298,7 @@ class Fetcher {
           std::max(state_.config.Millis("metadata.max.age.ms"), state_.request_timeout);
       if (!state_.Metadata()->brokers.contains(task.read_replica)) BackOff(task);
     }
+    task.end = isolation_level_ != 0 ? data.last_stable_offset : data.high_watermark;
     auto [bytes, aborted] = client::BatchesOf(data);
     if (bytes.empty()) return;
     task.result =

@@ -42,7 +42,7 @@ Status GroupMember::Step() {
 
 void GroupMember::Close() {
   try {
-    // ~Consumer warns of offsets that are left uncommitted.
+    // Consumer::Close warns of offsets that are left uncommitted.
     (void)client::Retry({state.request_timeout, state.config.RetryBackoff()}, [this] {
       const Status committed = Commit();
       const MutexLock lock(state.mutex);

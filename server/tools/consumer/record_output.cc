@@ -55,9 +55,4 @@ std::size_t WriteRecords(std::string_view text, std::span<const std::size_t> end
   return count_within(done);
 }
 
-bool IsOutputClosed() {
-  pollfd out{STDOUT_FILENO, 0, 0};
-  return ::poll(&out, 1, 0) > 0 && (out.revents & POLLERR) != 0;
-}
-
 }  // namespace gneiss::tools::consumer

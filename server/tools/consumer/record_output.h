@@ -11,7 +11,4 @@ namespace gneiss::tools::consumer {
 // written whole: fewer than all after an error or a stop signal. A signal never splits a record.
 std::size_t WriteRecords(std::string_view text, std::span<const std::size_t> ends);
 
-// True once the reader of a pipe has closed it, as `head` does.
-bool IsOutputClosed();
-
 }  // namespace gneiss::tools::consumer

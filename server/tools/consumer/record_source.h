@@ -3,7 +3,9 @@
 
 #include <chrono>
 #include <cstddef>
+#include <optional>
 #include <span>
+#include <string>
 
 #include "server/tools/consumer/completed_fetch.h"
 
@@ -21,6 +23,10 @@ class RecordSource {
   virtual void Acknowledge(std::size_t count) = 0;
   // Before Acknowledge: this record of the last Poll could not be processed.
   virtual void Reject(std::size_t /*index*/) {}
+  // After an empty Poll: why there may be records nevertheless.
+  virtual std::optional<std::string> WhyNotAtEnd() const = 0;
+  // The last call. False if what was acknowledged could not be stored, and so will come again.
+  virtual bool Close() = 0;
 };
 
 }  // namespace gneiss::tools::consumer

@@ -31,13 +31,15 @@ bool IsRetriableForShare(const Failure& failure) {
                          {kUnknownMemberId, kFencedMemberEpoch, kUnknownServerError});
 }
 
-// Runs `step`, and only logs its failure.
-void WarnIfFails(const std::string& what, const std::function<void()>& step) {
+// Runs `step`. Logs its failure, and returns false then.
+bool WarnIfFails(const std::string& what, const std::function<void()>& step) {
   try {
     step();
+    return true;
   } catch (const Failure& failure) {
     Log(LogLevel::kWarn, what + " failed: " + failure.message(),
         "org.apache.kafka.clients.consumer.KafkaShareConsumer");
+    return false;
   }
 }
 
@@ -94,15 +96,21 @@ class ShareConsumer final : public RecordSource {
     cluster_.set_impatient();
   }
 
-  ~ShareConsumer() override {
+  ~ShareConsumer() override { Close(); }
+
+  bool Close() override {
     SendAcknowledgements();
     for (const auto& [node, session] : sessions_) {
       if (session.epoch == server::kInitialFetchEpoch) continue;
       WarnIfFails("Closing a share session",
                   [&] { CallAcknowledge(node, server::kFinalFetchEpoch, {}); });
     }
-    if (member_epoch_ > 0) WarnIfFails("Leaving the group", [this] { Leave(); });
+    sessions_.clear();
+    if (std::exchange(member_epoch_, 0) > 0) WarnIfFails("Leaving the group", [this] { Leave(); });
+    return are_acknowledgements_stored_;
   }
+
+  std::optional<std::string> WhyNotAtEnd() const override { return problem_; }
 
   std::span<const ConsumerRecord> Poll(milliseconds wait) override {
     if (ReadFetched()) return records_;
@@ -117,6 +125,7 @@ class ShareConsumer final : public RecordSource {
       backoff_.Reset();
     } catch (const Failure& failure) {
       if (!IsRetriableForShare(failure)) throw;
+      problem_ = failure.message();
       cluster_.ForgetLeaders();
       heartbeat_at_ = std::min(heartbeat_at_, steady_clock::now() + 2 * wait);
       if (!fetches_.empty()) backoff_.Reset();  // other partitions are served
@@ -249,6 +258,12 @@ class ShareConsumer final : public RecordSource {
       for (const auto& partition : topic.partitions)
         Check(partition.error_code, partition.error_message);
     }
+    std::size_t led = 0;
+    for (const auto& [id, one] : sessions_) {
+      if (one.epoch != server::kInitialFetchEpoch) led += one.partitions.size();
+    }
+    problem_ = "not all assigned partitions were fetched";
+    if (led == assigned_.size()) problem_.reset();
   }
 
   void Keep(const ShareFetchResponse::PartitionData& data) {
@@ -277,7 +292,8 @@ class ShareConsumer final : public RecordSource {
     reading_ = 0;
     if (partitions.empty()) return;
     std::int32_t& epoch = sessions_[node_].epoch;
-    WarnIfFails("Acknowledging records", [&] { CallAcknowledge(node_, epoch, partitions); });
+    if (!WarnIfFails("Acknowledging records", [&] { CallAcknowledge(node_, epoch, partitions); }))
+      are_acknowledgements_stored_ = false;
     epoch = server::NextFetchEpoch(epoch);
   }
 
@@ -312,6 +328,8 @@ class ShareConsumer final : public RecordSource {
   std::set<std::int32_t> assigned_;
   std::map<std::int32_t, Session> sessions_;  // by leader
   std::size_t fetches_since_records_ = 0;
+  std::optional<std::string> problem_ = "the group has assigned no partitions yet";
+  bool are_acknowledgements_stored_ = true;
 
   // The last ShareFetch response.
   std::int32_t node_ = -1;

@@ -171,6 +171,7 @@ class LineSender {
   }
 
   void Flush() { producer_.Flush(); }
+  std::size_t failed_count() const { return failed_count_; }  // after Flush
 
  private:
   void OnCompletion(std::span<const producer::SentRecord> sent, const Failure* failure) {
@@ -179,6 +180,7 @@ class LineSender {
       failure_ = *failure;
       return;
     }
+    failed_count_ += sent.size();
     const auto size = [](std::int32_t bytes) {
       return bytes < 0 ? "null" : std::to_string(bytes) + " bytes";
     };
@@ -194,6 +196,7 @@ class LineSender {
   const std::string topic_;
   const bool sync_;
   std::optional<Failure> failure_;
+  std::size_t failed_count_ = 0;
   producer::Producer producer_;
 };
 
@@ -229,6 +232,10 @@ int RunConsoleProducer(const Arguments& arguments) {
       throw;
     }
     sender.Flush();
+    if (sender.failed_count() > 0) {
+      std::cerr << "Records that were not acknowledged: " << sender.failed_count() << "\n";
+      exit_code = 1;
+    }
   } catch (const Failure& failure) {
     std::cerr << failure.Trace() << "\n";
     exit_code = 1;

@@ -83,6 +83,7 @@ class PerfReport {
       if (failure == nullptr) {
         Record(record, now);
       } else {
+        has_failed_ = true;
         std::cerr << failure->ToString() + "\n";
       }
     }
@@ -91,6 +92,8 @@ class PerfReport {
     std::cout << window_.ProgressLine(now) << std::endl;
     window_ = PerfStats(now);
   }
+
+  bool has_failed() const { return has_failed_; }
 
   void PrintSummary(TimePoint end) const {
     std::cout << total_.SummaryLine(end, "") << "\n";
@@ -116,6 +119,7 @@ class PerfReport {
   PerfStats total_{TimePoint()};
   PerfStats steady_{TimePoint()};
   PerfStats window_{TimePoint()};
+  bool has_failed_ = false;
   bool is_steady_ = false;
   bool announced_steady_ = false;
 };
@@ -200,7 +204,7 @@ int RunProducerPerfTest(const Arguments& arguments) {
   const producer::PerfResult result = producer::SendPerfRecords(options, config, report);
   report.PrintSummary(result.end);
   if (options.print_metrics) producer::PrintProducerMetrics(config.String("client.id"), result);
-  return 0;
+  return report.has_failed() ? 1 : 0;
 }
 
 }  // namespace gneiss::tools
