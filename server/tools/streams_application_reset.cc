@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <iostream>
 
+#include <re2/re2.h>
+
 #include "server/tools/cluster_calls.h"
 #include "server/tools/files.h"
 #include "server/tools/lists.h"
@@ -57,8 +59,12 @@ class ApplicationReset {
       std::cout << "----Dry run displays the actions which will be performed when running Streams "
                    "Reset Tool----\n";
     }
+    const Names internal = InternalTopics();
     const bool has_found_all = SeekTopics();
-    DeleteInternal();
+    std::cout << "Deleting " << (Listed("internal-topics").empty() ? "inferred" : "specified")
+              << " internal topics [" << Join(internal, ", ") << "]\n";
+    if (!options_.Has("dry-run")) DeleteInternalTopics(cluster_, internal);
+    std::cout << "Done.\n";
     return has_found_all ? 0 : 1;
   }
 
@@ -203,23 +209,61 @@ class ApplicationReset {
     return positions;
   }
 
-  void DeleteInternal() {
+  // Whether `topic`, which has the form of our internal topics, is one of an application with a
+  // longer id. Throws if there are signs of such an application, but no group.
+  bool IsOfLongerId(const std::string& topic, const std::vector<Group>& groups) {
+    static const RE2 generated("K(STREAM|TABLE)-");
+    const auto is_generated = [&](std::size_t from) {
+      re2::StringPiece rest(topic.data() + from, topic.size() - from);
+      return RE2::Consume(&rest, generated);
+    };
+    std::optional<std::string> possible;
+    for (std::size_t from = group_.size() + 1; !is_generated(from);) {
+      const std::size_t dash = topic.find('-', from);
+      from = dash + 1;
+      if (dash == topic.npos || topic.find('-', from) == topic.npos)
+        break;  // no name of a store would be left
+      const std::string id = topic.substr(0, dash);
+      if (std::ranges::count(groups, id, &Group::id) > 0) {
+        std::cout << "Keeping topic " << topic << ", which belongs to application " << id << "\n";
+        return true;
+      }
+      if (is_generated(from) || topics_.contains(group_ + topic.substr(dash)) || IsHidden(id))
+        possible = id;
+    }
+    if (!possible) return false;
+    throw CommandFailed("Topic " + topic + " may belong to an application " + *possible +
+                        ". Nothing was changed: name the topics to delete with --internal-topics.");
+  }
+
+  bool IsHidden(const std::string& group) {
+    try {
+      CommittedOffsets(cluster_, group);
+    } catch (const Failure& failure) {
+      if (failure.code() == protocol::ErrorCode::kGroupAuthorizationFailed) return true;
+      if (failure.code() != protocol::ErrorCode::kGroupIdNotFound) throw;
+    }
+    return false;
+  }
+
+  Names InternalTopics() {
     std::set<std::string> inferred = topics_;
     std::erase_if(inferred, [&](const auto& name) { return !IsStreamsInternalName(name, group_); });
     for (const char* const option : {"input-topics", "intermediate-topics"}) {
       for (const std::string& name : Listed(option)) inferred.erase(name);
     }
     Names chosen = Listed("internal-topics");
-    if (!std::ranges::all_of(chosen, [&](const auto& name) { return inferred.contains(name); })) {
-      throw IllegalArgument(
-          "Invalid topic specified in the --internal-topics option. A dry run without it lists the "
-          "internal topics.");
+    for (const std::string& name : chosen) {
+      if (inferred.contains(name)) continue;
+      throw IllegalArgument("Invalid topic specified in the --internal-topics option: " + name +
+                            ". The internal topics can be [" + Join(inferred, ", ") + "].");
     }
-    std::cout << "Deleting " << (chosen.empty() ? "inferred" : "specified");
-    if (chosen.empty()) chosen.assign(inferred.begin(), inferred.end());
-    std::cout << " internal topics [" << Join(chosen, ", ") << "]\n";
-    if (!options_.Has("dry-run")) DeleteInternalTopics(cluster_, chosen);
-    std::cout << "Done.\n";
+    if (!chosen.empty() || inferred.empty()) return chosen;
+    const std::vector<Group> groups = ListGroups(cluster_);
+    for (const std::string& name : inferred) {
+      if (!IsOfLongerId(name, groups)) chosen.push_back(name);
+    }
+    return chosen;
   }
 
   const Options& options_;
