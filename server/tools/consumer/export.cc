@@ -5,11 +5,13 @@
 #include <iostream>
 #include <set>
 
+#include "protocol/base/backoff.h"
 #include "protocol/base/utf8.h"
 #include "server/base/text.h"
 #include "server/config/config_schema.h"
 #include "server/config/copied_configs.h"
 #include "server/seed/format/writer.h"
+#include "server/tools/cluster_commands.h"
 #include "server/tools/config_calls.h"
 #include "server/tools/consumer/completed_fetch.h"
 #include "server/tools/consumer/export_decoding.h"
@@ -61,12 +63,16 @@ class SeedExport {
       schemas_topic_ = options.Get("schemas-topic", "_schemas");
   }
 
-  void Run() {
+  // False if the seed lacks something.
+  bool Run() {
     const std::vector<Topic> topics = ChosenTopics();
     ReadCommittedOffsets();  // before the log end offsets, so that none lies beyond them
     for (const Topic& topic : topics) WriteTopic(topic);
     std::ranges::stable_sort(translated_, {}, &seed::CommittedOffset::group);
     for (const seed::CommittedOffset& offset : translated_) writer_.Write(offset);
+    if (writer_.exceeds_limits())
+      NoteLoss("the output is too large for --seed; export fewer topics, or take a snapshot");
+    return is_complete_;
   }
 
  private:
@@ -129,6 +135,11 @@ class SeedExport {
     if (warnings_.insert(text).second) std::cerr << "Warning: " << PrintableText(text) << ".\n";
   }
 
+  void NoteLoss(const std::string& text) {
+    is_complete_ = false;
+    if (warnings_.insert(text).second) std::cerr << "Problem: " << PrintableText(text) << ".\n";
+  }
+
   std::map<std::string, std::string> ConfigsOf(const std::string& topic) {
     std::map<std::string, std::string> configs;
     auto described = DescribeConfig(cluster_, ConfigKind::kTopic, topic, Synonyms::kWithout);
@@ -139,7 +150,7 @@ class SeedExport {
       if (key != nullptr && server::CheckConfigValue(*key, *config.value)) {
         configs[config.name] = *config.value;
       } else {
-        WarnOnce(config.name + "=" + *config.value + " of " + topic +
+        NoteLoss(config.name + "=" + *config.value + " of " + topic +
                  " is left out, since --seed would reject it");
       }
     }
@@ -179,9 +190,14 @@ class SeedExport {
   std::int64_t WriteFetch(const TopicPartition& partition, std::int64_t from, std::int64_t end) {
     client::FetchedBatches fetched =
         FetchBatches(cluster_, partition, from, server::kReadCommitted);
-    if (fetched.bytes.size() == 0) {
-      std::cerr << "Warning: " << partition.ToString() << " is exported up to offset " << from
-                << ", where an open transaction begins.\n";
+    const TimePoint deadline = Clock::System().Now() + transaction_wait_;
+    for (Backoff backoff(std::chrono::milliseconds(20), std::chrono::milliseconds(500));
+         fetched.bytes.empty() && backoff.Sleep(deadline);)
+      fetched = FetchBatches(cluster_, partition, from, server::kReadCommitted);
+    if (fetched.bytes.empty()) {
+      transaction_wait_ = {};
+      NoteLoss(partition.ToString() + " is exported up to offset " + std::to_string(from) +
+               ", where an open transaction begins");
       return end;
     }
     consumer::FetchReader reader({.partition = {partition.topic, PartitionId(partition.partition)},
@@ -206,10 +222,10 @@ class SeedExport {
     entry.key = record.key;
     entry.value = record.value;
     if (entry.timestamp > record.timestamp)
-      WarnOnce("timestamps before 1970 in " + partition.topic + " become -1");
+      NoteLoss("timestamps before 1970 in " + partition.topic + " become -1");
     for (const auto& header : record.headers) {
       if (!IsUtf8(header.key))
-        WarnOnce("header names in " + partition.topic + " that are not UTF-8 are changed");
+        NoteLoss("header names in " + partition.topic + " that are not UTF-8 are changed");
       entry.headers.emplace_back(ReplaceInvalidUtf8(header.key), header.value);
     }
     if (partition.topic == schemas_topic_) {
@@ -236,6 +252,8 @@ class SeedExport {
   std::optional<std::string> schemas_topic_;  // exported first
   registry::State schemas_;
   std::set<std::string> warnings_;
+  bool is_complete_ = true;
+  std::chrono::seconds transaction_wait_{3};  // until one has stayed open
   std::map<TopicPartition, CommitsByOffset> commits_;
   std::vector<seed::CommittedOffset> translated_;
   std::int64_t record_count_ = 0;  // of the current partition
@@ -252,18 +270,14 @@ int RunExport(const Arguments& arguments) {
   seed::SeedWriter writer(std::cout,
                           format == "yaml" ? seed::Format::kYaml : seed::Format::kJsonLines);
   try {
-    SeedExport(options, writer).Run();
+    const bool is_complete = SeedExport(options, writer).Run();
     if (!std::cout.flush()) throw CommandFailed("Cannot write the output.");
+    return is_complete ? 0 : kExitNotOk;
   } catch (const Failure& failure) {
     // Invalid in both formats, so that partial output cannot be taken for a seed.
     std::cout << "] the export failed here" << std::endl;
     GiveUp(failure.message());
   }
-  if (writer.exceeds_limits()) {
-    std::cerr << "Warning: the output is too large for --seed; export fewer topics, or take a "
-                 "snapshot.\n";
-  }
-  return 0;
 }
 
 }  // namespace gneiss::tools
