@@ -149,6 +149,12 @@ int PrintBackupReport(protocol::BackupResponse report, const BackupReportOptions
     if (!std::ranges::binary_search(report.partitions, topic, {}, &BackedUpPartition::topic))
       report.problems.push_back(topic + ": there is no such topic");
   }
+  std::set<bool> have_backup;  // of the applications' topics
+  for (const BackedUpPartition& one : report.partitions) {
+    if (!one.topic.starts_with('_')) have_backup.insert(one.use != "none");
+  }
+  if (options.topics.empty() && have_backup == std::set{false})
+    report.problems.emplace_back("no topic is backed up: set gneiss.remote.backup=true");
   if (options.as_json) {
     out << boost::json::serialize(ReportAsJson(report)) << '\n';
   } else {

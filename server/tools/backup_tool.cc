@@ -82,6 +82,26 @@ protocol::BackupResponse RunOnAllLeaders(BackupCalls& calls, protocol::BackupAct
   }
 }
 
+// Uploads end at the last stable offset. Records that arrive meanwhile are not waited for.
+protocol::BackupResponse UploadAll(BackupCalls& calls, const std::vector<std::string>& topics) {
+  std::map<TopicPartition, std::int64_t> wanted;
+  std::optional<TimePoint> deadline;
+  for (Backoff backoff(std::chrono::milliseconds(20), std::chrono::seconds(1));;) {
+    auto report = RunOnAllLeaders(calls, protocol::BackupAction::kUpload, topics, false);
+    bool is_behind = false;
+    for (auto& one : report.partitions) {
+      const std::int64_t end =
+          wanted.try_emplace({one.topic, one.partition}, one.log_end_offset).first->second;
+      if (one.use == "none" || !one.problem.empty() || one.end_offset >= end) continue;
+      is_behind = true;
+      one.problem = "offsets " + server::OffsetRangeText(one.end_offset, end) +
+                    " are not uploaded; look for an open transaction";
+    }
+    if (!deadline) deadline = Clock::System().Now() + std::chrono::seconds(3);
+    if (!is_behind || !backoff.Sleep(*deadline)) return report;
+  }
+}
+
 int RunBackupCommand(Cluster& cluster, std::string_view command, const Options& options) {
   using enum protocol::BackupAction;
   BackupCalls calls(cluster, DeadlineOf(options));
@@ -90,6 +110,8 @@ int RunBackupCommand(Cluster& cluster, std::string_view command, const Options& 
   if (command == "undo") return RunUndo(cluster, calls, options);
   const server::BackupReportOptions shown{options.Has("json"), FindPositive(options, "max-age"),
                                           options.All("topic")};
+  if (command == "now")
+    return server::PrintBackupReport(UploadAll(calls, shown.topics), shown, std::cout);
   const bool takes_back = command == "take-back";
   if (takes_back) calls.OnAny(options.Has("force") ? kForceTakeBack : kTakeBack);
   protocol::BackupAction action = command == "status" ? kStatus : kUpload;
