@@ -142,7 +142,16 @@ Status BrokerRestore::Run() {
   GNEISS_ASSIGN_OR_RETURN(image_, plan());
   GNEISS_RETURN_IF_ERROR(OpenPartitions(catalog));
   LOG(INFO) << "restore: reading url=" << url << " partitions=" << stored_.size();
-  GNEISS_RETURN_IF_ERROR(bucket.Restore(stored_));
+  if (Status restored = bucket.Restore(stored_); !restored) {
+    if (restored.error().code == Errc::kCorrupt && !skips_lost_objects_) {
+      restored.error().detail +=
+          ". gneiss backup verify --config=FILE --read-data lists all that is lost. Put it back "
+          "and "
+          "run the restore again, or accept the loss with "
+          "--set=gneiss.remote.restore.skip.lost.objects=true";
+    }
+    return restored;
+  }
   GNEISS_RETURN_IF_ERROR(ForgetTransactions(logs_));
   GNEISS_RETURN_IF_ERROR(LowerGroupOffsets(logs_));
   GNEISS_RETURN_IF_ERROR(WriteMetadata(bucket));
