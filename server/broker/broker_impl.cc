@@ -53,6 +53,7 @@
 #include "server/registry/service/schema_registry.h"
 #include "server/registry/service/schemas_leader.h"
 #include "server/remote/restore.h"
+#include "server/remote/store_settings.h"
 #include "server/remote/tiered_storage.h"
 #include "server/replica/replication/replica_set.h"
 #include "server/share/dead_letters/dead_letter_producer.h"
@@ -246,9 +247,9 @@ Status BrokerImpl::OpenData() {
     WarnOfClusterConfigs(config_, before, after);
   });
   GNEISS_RETURN_IF_ERROR(OpenPartitions());
-  if (HasTieredStorage(config_)) GNEISS_RETURN_IF_ERROR(OpenRemoteTier());
-  LOG_IF(WARNING, remote_tier_ == nullptr && (HasRemoteOwner(*metadata_->image()) ||
-                                              remote::IgnoresBackupSetting(config_)))
+  GNEISS_RETURN_IF_ERROR(HasTieredStorage(config_) ? OpenRemoteTier()
+                                                   : remote::CheckBucketSettings(config_));
+  LOG_IF(WARNING, remote_tier_ == nullptr && HasRemoteOwner(*metadata_->image()))
       << "tiered storage: this broker backs nothing up without "
          "remote.log.storage.system.enable=true";
   set_aside_ = std::make_unique<SetAsideService>(
@@ -672,7 +673,7 @@ std::string BrokerImpl::MetricsText() const {
   AddProcessMetrics(families);
   if (data_is_open_) {
     metrics_->AddTo(families);
-    remote::AddTieredStorageMetrics(config_, remote_tier_.get(), families);
+    remote::AddTieredStorageMetrics(remote_tier_.get(), families);
     AddUpstreamMetrics(upstream_ != nullptr ? &upstream_->client() : nullptr, families);
     DiskStats disks = cluster_ != nullptr
                           ? cluster_->disks().stats()

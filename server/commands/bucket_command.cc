@@ -18,6 +18,7 @@ Result<int> InspectBucket(const BrokerConfig& config, const BucketArguments& arg
     return Fail(Errc::kInvalidArgument,
                 "with a broker's settings, backup takes status or verify; the other commands need "
                 "--bootstrap-server");
+  GNEISS_RETURN_IF_ERROR(remote::CheckBucketSettings(config));
   const std::string url = remote::StaticSetting(config.static_values, "gneiss.remote.url");
   GNEISS_ASSIGN_OR_RETURN(auto store, remote::MakeStore(url, config.static_values));
   GNEISS_ASSIGN_OR_RETURN(const auto bucket, engine::BucketRestore::Open(std::move(store), url,

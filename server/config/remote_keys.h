@@ -36,7 +36,7 @@ inline constexpr ConfigKey kRemoteKeys[] = {
     {"gneiss.remote.upload.interval.ms", ConfigType::kLong, "600000", "0..", !kDynamic, "",
      "How long a stable record may wait for a full object"},
     {"gneiss.remote.url", ConfigType::kString, std::nullopt, "", !kDynamic, "",
-     "file:///DIR or s3://BUCKET/PREFIX; else remote/ in the data directory"},
+     "file:///DIR or s3://BUCKET/PREFIX; required for tiered storage and backups"},
 };
 
 }  // namespace gneiss::server

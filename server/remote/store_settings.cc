@@ -3,12 +3,11 @@
 
 #include <re2/re2.h>
 
-#include <sys/stat.h>
-
 #include <utility>
 
 #include "protocol/base/text.h"
 #include "server/config/config_schema.h"
+#include "server/config/tiering_rules.h"
 #include "server/remote/s3_store.h"
 
 namespace gneiss::server::remote {
@@ -65,22 +64,40 @@ std::string StaticSetting(const ConfigMap& settings, const char* name) {
                                              : BrokerKeyOf(name).default_value.value_or(""));
 }
 
-// A snapshot has no objects of its own, and reads those of its original.
-Result<std::string> RemoteUrlOf(const BrokerConfig& config, engine::MetadataLog& metadata) {
+Status CheckBucketSettings(const BrokerConfig& config, std::string last_url) {
   const ConfigMap& settings = config.static_values;
-  if (std::string url = StaticSetting(settings, "gneiss.remote.url"); !url.empty()) return url;
-  if (!StaticSetting(settings, "remote.log.storage.manager.class.name").empty()) {
+  if (!HasTieredStorage(config)) {
+    if (!ConfigBoolean(StaticSetting(settings, kRemoteBackupConfig))) return {};
     return Fail(Errc::kInvalidArgument,
-                "remote.log.storage.manager.class.name: Java plugins are not loaded; set "
-                "gneiss.remote.url to file:///DIR or s3://BUCKET/PREFIX");
+                "gneiss.remote.backup=true: nothing is backed up without "
+                "remote.log.storage.system.enable=true and gneiss.remote.url");
   }
-  GNEISS_ASSIGN_OR_RETURN(const std::string last, engine::LastRemoteUrl(metadata));
-  std::error_code ignored;  // the store reports a directory that is missing
+  if (!StaticSetting(settings, "gneiss.remote.url").empty()) return {};
+  std::error_code error;
   const auto own =
-      std::filesystem::absolute(config.metadata_dir() / engine::kRemoteDirectory, ignored);
-  if (last.empty()) ::mkdir(own.c_str(), 0700);
-  const bool has_own = std::filesystem::exists(own, ignored);
-  return !has_own && last.starts_with("file:") ? last : "file://" + own.string();
+      std::filesystem::absolute(config.metadata_dir() / engine::kRemoteDirectory, error);
+  if (std::filesystem::is_directory(own, error))
+    last_url = "file://" + own.lexically_normal().string();
+  if (!last_url.empty()) {
+    return Fail(Errc::kInvalidArgument,
+                "gneiss.remote.url is missing. A bucket in a data directory is lost with it. To go "
+                "on with the bucket of this data, add the line gneiss.remote.url=" +
+                    last_url);
+  }
+  const bool has_plugin = !StaticSetting(settings, "remote.log.storage.manager.class.name").empty();
+  return Fail(
+      Errc::kInvalidArgument,
+      std::string(
+          has_plugin
+              ? "remote.log.storage.manager.class.name: Java plugins are not loaded"
+              : "remote.log.storage.system.enable=true needs a bucket that outlives this disk") +
+          "; add the line gneiss.remote.url=file:///DIR or gneiss.remote.url=s3://BUCKET/PREFIX");
+}
+
+Result<std::string> RemoteUrlOf(const BrokerConfig& config, engine::MetadataLog& metadata) {
+  GNEISS_ASSIGN_OR_RETURN(std::string last, engine::LastRemoteUrl(metadata));
+  GNEISS_RETURN_IF_ERROR(CheckBucketSettings(config, std::move(last)));
+  return StaticSetting(config.static_values, "gneiss.remote.url");
 }
 
 Result<S3Options> ReadS3Options(const std::string& url, const ConfigMap& settings) {

@@ -16,7 +16,11 @@ namespace gneiss::server::remote {
 // The value or the default; empty if there is neither.
 std::string StaticSetting(const ConfigMap& settings, const char* name);
 
-// Creates the default directory of a broker that has no bucket yet.
+// Fails if a broker with these settings would have no bucket for its backups or tiered topics. For
+// data with a bucket of its own, or with `last_url`, the error has the line to add. Changes
+// nothing.
+Status CheckBucketSettings(const BrokerConfig& config, std::string last_url = "");
+
 Result<std::string> RemoteUrlOf(const BrokerConfig& config, engine::MetadataLog& metadata);
 
 // Without keys in the settings, it takes AWS's environment variables.

@@ -245,18 +245,10 @@ Status SetRemoteOwner(Controller& controller, const engine::RemoteOwner& owner) 
       controller, {{kRemoteOwnerConfig, std::to_underlying(ConfigOp::kSet), OwnerText(owner)}});
 }
 
-bool IgnoresBackupSetting(const BrokerConfig& config) {
-  return !HasTieredStorage(config) &&
-         ConfigBoolean(StaticSetting(config.static_values, kRemoteBackupConfig));
-}
-
-void AddTieredStorageMetrics(const BrokerConfig& config, const RemoteTier* tier,
-                             MetricFamilies& out) {
+void AddTieredStorageMetrics(const RemoteTier* tier, MetricFamilies& out) {
   const RemoteStats stats = tier != nullptr ? tier->Stats() : RemoteStats();
   const auto no_labels = [](const RemoteStats&) { return Labels(); };
-  AddMetrics(kTierFigures,
-             std::span(&stats, tier != nullptr || IgnoresBackupSetting(config) ? 1 : 0), no_labels,
-             out);
+  AddMetrics(kTierFigures, std::span(&stats, tier != nullptr ? 1 : 0), no_labels, out);
   for (const Figure<RemoteUsage>& figure : kTieredTopicFigures) {
     MetricFamilies::Family family = out.New(figure.type, figure.name, figure.help);
     for (const auto& [name, usage] : stats.topics | std::views::take(kTieredTopicsShownMax))

@@ -33,11 +33,7 @@ Result<std::unique_ptr<engine::RemoteTier>> OpenTieredStorage(const TierParts& p
 // Sets the owner's generation in the metadata. Blocks.
 Status SetRemoteOwner(Controller& controller, const engine::RemoteOwner& owner);
 
-// Whether the static settings ask for backups, but leave tiered storage off.
-bool IgnoresBackupSetting(const BrokerConfig& config);
-
 // `tier` is null if tiered storage is off.
-void AddTieredStorageMetrics(const BrokerConfig& config, const engine::RemoteTier* tier,
-                             MetricFamilies& out);
+void AddTieredStorageMetrics(const engine::RemoteTier* tier, MetricFamilies& out);
 
 }  // namespace gneiss::server::remote
