@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <iosfwd>
 #include <string>
 
 #include "protocol/base/result.h"
@@ -15,7 +14,7 @@ namespace gneiss::server {
 Result<std::string> TakeSnapshotOf(BrokerConfig config, const std::string& to);
 
 // Of a running broker, which under systemd or in a container sees other directories than we do.
-Result<std::string> ReadSnapshotResponse(HttpResponse response, const std::string& target,
-                                         std::ostream& warnings);
+// Fails unless we see the snapshot.
+Result<std::string> ReadSnapshotResponse(HttpResponse response, const std::string& target);
 
 }  // namespace gneiss::server

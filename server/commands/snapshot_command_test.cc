@@ -4,26 +4,24 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <sstream>
+#include <fstream>
 
 #include "engine/testing/temp_dir.h"
 
 namespace gneiss::server {
 namespace {
 
-TEST(SnapshotCommandTest, WarnsOfASnapshotThatOnlyTheBrokerSees) {
+TEST(SnapshotCommandTest, FailsForASnapshotThatOnlyTheBrokerSees) {
   const engine::testing::TempDir directory;
-  std::ostringstream warnings;
-  EXPECT_EQ(ReadSnapshotResponse({.body = "{}"}, directory.path(), warnings).value(), "{}");
-  EXPECT_EQ(warnings.str(), "");
-  EXPECT_EQ(ReadSnapshotResponse({.body = "{}"}, directory / "private", warnings).value(), "{}");
-  EXPECT_THAT(warnings.str(), ::testing::HasSubstr("gone when the service stops"));
+  EXPECT_THAT(ReadSnapshotResponse({.body = "{}"}, directory.path()).error().detail,
+              ::testing::HasSubstr("gone when the service stops"));
+  std::ofstream(directory / "FORMAT").flush();
+  EXPECT_EQ(ReadSnapshotResponse({.body = "{}"}, directory.path()).value(), "{}");
 }
 
 TEST(SnapshotCommandTest, NamesTheRemedyForAReadOnlyTarget) {
-  std::ostringstream warnings;
-  const auto error_for = [&warnings](const char* body) {
-    return ReadSnapshotResponse({.status = 500, .body = body}, "/to", warnings).error().detail;
+  const auto error_for = [](const char* body) {
+    return ReadSnapshotResponse({.status = 500, .body = body}, "/to").error().detail;
   };
   EXPECT_THAT(error_for(R"({"error":"create /to.partial: Read-only file system"})"),
               ::testing::HasSubstr("ReadWritePaths"));
