@@ -454,9 +454,9 @@ int Main(int argc, char** argv) {
   }
   if (line->command == CommandLine::Command::kRepair) {
     const SlowWork slow(DoingWith("all files are being read", parsed->config.log_dirs));
-    const Status repaired =
+    const Result<int> code =
         RepairStores(parsed->config, line->repair_store, line->dry_run, std::cout);
-    return repaired ? EXIT_SUCCESS : Refuse(repaired.error());
+    return code ? *code : Refuse(code.error());
   }
   if (line->command == CommandLine::Command::kExportMetadata) {
     const Status exported = ExportMetadata(parsed->config, line->snapshot_to, std::cout);

@@ -54,23 +54,30 @@ void Print(const std::string& store, const engine::RepairReport& report, bool dr
   out << '\n';
 }
 
-// Prints nothing for an intact one. A broker of a cluster fetches its metadata again by itself.
-Status RepairMetadataIn(const std::filesystem::path& directory, bool dry_run, std::ostream& out) {
+bool IsProblem(const engine::RepairReport& report, bool dry_run) {
+  return !report.lost.empty() || !report.unowned.empty() ||
+         (dry_run && (report.damaged || !report.intact_in_cache.empty()));
+}
+
+// Returns IsProblem. Prints nothing for an intact one. A broker of a cluster fetches its metadata
+// again by itself.
+Result<bool> RepairMetadataIn(const std::filesystem::path& directory, bool dry_run,
+                              std::ostream& out) {
   const std::filesystem::path path = directory / engine::format::kMetadataDirectory;
   std::error_code error;
-  if (!std::filesystem::exists(path, error) || engine::HasOwner(directory)) return {};
+  if (!std::filesystem::exists(path, error) || engine::HasOwner(directory)) return false;
   GNEISS_ASSIGN_OR_RETURN(const auto claim, engine::DataDirectory::Claim(directory));
   GNEISS_ASSIGN_OR_RETURN(const auto report,
                           engine::RepairStore({.store = path, .dry_run = dry_run}));
   if (report.damaged || !report.intact_in_cache.empty()) Print(path.string(), report, dry_run, out);
-  return {};
+  return IsProblem(report, dry_run);
 }
 
 }  // namespace
 
-Status RepairStores(const BrokerConfig& config, const std::string& store, bool dry_run,
-                    std::ostream& out) {
-  bool found = false;
+Result<int> RepairStores(const BrokerConfig& config, const std::string& store, bool dry_run,
+                         std::ostream& out) {
+  bool found = false, has_problem = false;
   for (const auto& directory : engine::WithSnapshotDataDirs(config.log_dirs)) {
     std::error_code error;  // before it is claimed: that would make it
     if (!std::filesystem::exists(directory / engine::format::kFormatFile, error)) {
@@ -89,6 +96,7 @@ Status RepairStores(const BrokerConfig& config, const std::string& store, bool d
       if (!dry_run && (!report || report->damaged)) TakeCleanStop({&directory, 1});
       if (!report) return std::unexpected(report.error());
       Print(path.string(), *report, dry_run, out);
+      has_problem |= IsProblem(*report, dry_run);
       if (!report->lost.empty() && report->has_journal) {
         out << "store=" << path.string()
             << " note=\"the journal may have these records: start the broker once\"\n";
@@ -100,10 +108,12 @@ Status RepairStores(const BrokerConfig& config, const std::string& store, bool d
                                      ? "There are no stores in the data directories."
                                      : "There is no store " + store + " in the data directories.");
   }
-  if (!store.empty() || config.quorum) return {};
-  for (const auto& directory : AllDataDirectories(config))
-    GNEISS_RETURN_IF_ERROR(RepairMetadataIn(directory, dry_run, out));
-  return {};
+  for (const auto& directory : AllDataDirectories(config)) {
+    if (!store.empty() || config.quorum) break;
+    GNEISS_ASSIGN_OR_RETURN(const bool is_problem, RepairMetadataIn(directory, dry_run, out));
+    has_problem |= is_problem;
+  }
+  return has_problem ? 2 : 0;
 }
 
 }  // namespace gneiss::server

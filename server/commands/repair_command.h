@@ -13,7 +13,8 @@ namespace gneiss::server {
 // salvages those that are damaged (engine/repair/repair.h). Writes one line to `out` for each
 // damaged file, each range of lost records and each store (docs/damage.md).
 // Errors are one sentence: a broker runs on the directory, no such store, no space.
-Status RepairStores(const BrokerConfig& config, const std::string& store, bool dry_run,
-                    std::ostream& out);
+// Returns the exit code: 2 if records are lost or offline, or if a dry run finds any damage.
+Result<int> RepairStores(const BrokerConfig& config, const std::string& store, bool dry_run,
+                         std::ostream& out);
 
 }  // namespace gneiss::server

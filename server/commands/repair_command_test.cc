@@ -35,7 +35,7 @@ class RepairCommandTest : public ::testing::Test {
     return std::move(*engine::Engine::Open(std::move(options)));
   }
 
-  Status Repair(const std::string& store, bool dry_run) {
+  Result<int> Repair(const std::string& store, bool dry_run) {
     out_.str("");
     return RepairStores(config_, store, dry_run, out_);
   }
@@ -57,14 +57,14 @@ TEST_F(RepairCommandTest, TellsWhatItFindsAndDoes) {
   std::filesystem::remove(dir_ / "store-00" / "CURRENT");
   {
     const testing::CapturedLog log;  // RocksDB would say that it has repaired something
-    ASSERT_TRUE(Repair("store-00", true));
+    ASSERT_EQ(Repair("store-00", true), 2);
     EXPECT_THAT(log.Lines(), ::testing::IsEmpty());
   }
   EXPECT_THAT(out_.str(),
               HasSubstr(store + " would be repaired batches_kept=1 records_lost_max=0\n"));
-  ASSERT_TRUE(Repair("store-00", false));
+  ASSERT_EQ(Repair("store-00", false), 0);
   EXPECT_THAT(out_.str(), HasSubstr(" damaged_kept_at=" + (dir_ / "store-00.damaged-").string()));
-  ASSERT_TRUE(Repair("store-00", false));
+  ASSERT_EQ(Repair("store-00", false), 0);
   EXPECT_EQ(out_.str(), store + " whole\n");
 }
 
