@@ -236,6 +236,7 @@ Result<std::string> RestoreEntries(const SetAsideEntries& entries, const Restore
       return Fail(checked.error().code, "Nothing was restored: " + checked.error().detail);
   }
   std::string text;
+  bool has_skipped = false;
   for (const engine::SetAsideEntry& entry : entries) {
     const TopicPartition tp{target.topic, entry.tp.partition};
     GNEISS_ASSIGN_OR_RETURN(const auto damaged, engine::FindDamagedFiles(entry));
@@ -250,7 +251,9 @@ Result<std::string> RestoreEntries(const SetAsideEntries& entries, const Restore
       text += "; left out " + std::to_string(counts->aborted) + " aborted ones";
     if (!damaged.empty()) text += "; skipped damaged blocks in " + Join(damaged, ", ");
     text += "\n";
+    has_skipped |= !damaged.empty();
   }
+  if (has_skipped) return Fail(Errc::kCorrupt, text + "The records of those blocks are missing.");
   return text;
 }
 
