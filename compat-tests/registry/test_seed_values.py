@@ -71,17 +71,11 @@ class SeedValuesTest(RecordsCase):
         self.assertIn('"f8":"2026-01-31"', shown)
         self.assertEqual(self.seeded("AVRO", json.dumps(schema), f"'{shown}'"), payload)
 
-    def test_printable_bytes_of_logical_types(self) -> None:
-        schema = record_of(
-            ["null", MONEY],
-            {**MONEY, "type": "fixed", "name": "F", "size": 3, "precision": 6},
-            {**logical("fixed", "uuid"), "name": "U", "size": 16},
-            {**logical("fixed", "duration"), "name": "D", "size": 12},
-        )
-        value = r'{f0: "LK@", f1: "\nK@", f2: 0123456789abcdef, f3: abcdefghijkl}'
-        payload = self.seeded("AVRO", json.dumps(schema), value)
-        self.assertEqual(payload, b"\2\6LK@\nK@0123456789abcdefabcdefghijkl")
-        self.assertIn("stored as bytes", self.broker.log_tail())
+    def test_text_is_not_taken_for_the_bytes_of_a_decimal(self) -> None:
+        schema = json.dumps(record_of(MONEY))
+        with self.assertRaisesRegex(RuntimeError, "does not match version 1"):
+            self.seeded("AVRO", schema, '{f0: "n/a"}')
+        self.assertEqual(self.seeded("AVRO", schema, '{f0: {hex: "4c4b40"}}'), b"\6LK@")
 
     def test_protobuf(self) -> None:
         schema = """syntax = "proto3"; import "google/protobuf/timestamp.proto";

@@ -159,11 +159,6 @@ class RecordSerializer {
           "a quoted decimal is read as bytes, as export 0.3.0 wrote it; for a number, remove the "
           "quotes");
     }
-    if (!serialized && !is_old_export) {
-      const std::string problem = serialized.error().detail;
-      serialized = serialize({.text_may_be_bytes = true});
-      if (serialized) warn(problem + "; its characters are stored as bytes, as in Avro's JSON");
-    }
     if (!serialized) {
       return record.source.Refuse(field, "does not match version " + std::to_string(entry.version) +
                                              " of " + entry.subject + ": " +

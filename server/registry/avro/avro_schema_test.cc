@@ -242,17 +242,6 @@ TEST(AvroPayloadTest, ADecimalHasManySpellingsAndIsNeverRounded) {
   EXPECT_EQ(Encode(Record("{'name':'f','default':'1','type':" + Money() + "}"), "{}"), "\0021");
 }
 
-TEST(AvroPayloadTest, TextMayBeTheBytesOfAValidValue) {
-  const auto encode = [](const std::string& schema, const char* text) {
-    return TextOf(Parse(schema)->ValueToPayload(Json::String(text), {.text_may_be_bytes = true}));
-  };
-  EXPECT_EQ(encode(Money(), "A1"), "A1");
-  EXPECT_EQ(encode(Money(), "19.90"), "\x07\xc6");
-  EXPECT_EQ(encode(Logical("fixed", "duration", ",'size':12"), "123456789012"), "123456789012");
-  for (const char* text : {"", "19,90", ".001"})
-    EXPECT_THAT(encode(Logical("bytes", "decimal", ",'precision':9"), text), HasSubstr("expected"));
-}
-
 TEST(AvroPayloadTest, ATimeThatDoesNotFitIsAnError) {
   const std::string cases[][3] = {
       {"int", "date", "'2026-02-30'"},

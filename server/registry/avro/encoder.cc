@@ -40,12 +40,6 @@ bool LooksLikeText(std::string_view bytes) {
          (bytes.empty() || bytes.size() > 2 || bytes.find_first_of("0123456789") != bytes.npos);
 }
 
-// A number that does not fit its decimal is an error, never bytes.
-bool IsValidAsBytes(const LogicalType& logical, const std::string& text) {
-  const Json value = LogicalBytesToJson(logical, text);
-  return value.is_number() ? !Decimal::Parse(text) : value.Find("hex") == nullptr;
-}
-
 // Whether a reader of `number` gets the digits of `value`.
 template <class Number>
 bool KeepsDigits(Number number, const Json& value) {
@@ -190,10 +184,7 @@ class Encoder {
     Note(Fit::kConverted);
     std::optional<std::string> bytes = ParseLogicalBytes(*type.logical, type.size, value);
     if (bytes) budget_.Spend(LogicalBytesSteps(bytes->size()));
-    if (bytes || !has_size || !options_.text_may_be_bytes) return bytes;
-    Note(Fit::kAlternative);
-    budget_.Spend(LogicalBytesSteps(raw->size()));
-    return IsValidAsBytes(*type.logical, *raw) ? raw : std::nullopt;
+    return bytes;
   }
 
   bool EncodeBytes(const Type& type, const Json& value) {

@@ -42,8 +42,6 @@ struct PayloadOptions {
   std::string_view message{};  // the full name of a Protobuf message, "" for the first
   // A string for an Avro decimal holds its bytes even if it reads as a number, as in Avro's JSON.
   bool decimal_strings_are_bytes = false;
-  // Other text, such as "LK@", holds the bytes of a logical type if they are a valid value of it.
-  bool text_may_be_bytes = false;
 };
 
 // A parsed and valid schema, which keeps alive what it refers to. The detail of each error is

@@ -82,10 +82,6 @@ const Node* DocumentBuilder::pending_name() const {
   return open_.empty() || !open_.back().pending_name ? nullptr : &*open_.back().pending_name;
 }
 
-void DocumentBuilder::Warn(int line, std::string_view field, std::string_view problem) {
-  warnings_.push_back(ErrorAt(file_, line, field, problem).error().detail);
-}
-
 std::string PlainSpellings(const Node& node) {
   if (node.is_collection()) return Join(node.children, "", PlainSpellings);
   constexpr std::string_view kStarts = "0123456789+-.tTfF";

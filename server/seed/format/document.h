@@ -40,8 +40,8 @@ using DocumentSink = std::function<Status(const Node&)>;
 // Assembles a parser's events and passes each complete document to the sink. Threads: one.
 class DocumentBuilder {
  public:
-  DocumentBuilder(std::string file, DocumentSink sink, std::vector<std::string>& warnings)
-      : file_(std::move(file)), sink_(std::move(sink)), warnings_(warnings) {}
+  DocumentBuilder(std::string file, DocumentSink sink)
+      : file_(std::move(file)), sink_(std::move(sink)) {}
 
   Status Open(Node::Kind kind, int line);
   // The innermost open collection, which the caller then adds. Refuses duplicate names.
@@ -52,7 +52,6 @@ class DocumentBuilder {
   std::size_t depth() const { return open_.size(); }
   // The name that waits for its value, or null.
   const Node* pending_name() const;
-  void Warn(int line, std::string_view field, std::string_view problem);
   // Names the field that is being read, if there is one.
   std::unexpected<Error> Refuse(int line, std::string_view problem) const;
 
@@ -64,7 +63,6 @@ class DocumentBuilder {
 
   const std::string file_;
   const DocumentSink sink_;
-  std::vector<std::string>& warnings_;
   std::vector<OpenCollection> open_;
   std::size_t node_count_ = 0;
 };

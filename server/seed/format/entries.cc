@@ -89,13 +89,6 @@ class EntryReader {
     return Refuse(node, "expected " + what + ", found " + Describe(node));
   }
 
-  void WarnOfMissingSpace(const Node& scalar) {
-    const std::string problem =
-        Describe(scalar) +
-        " is read as one value; a field needs a colon and a space after its name";
-    seed_.warnings.push_back(Refuse(scalar, problem).error().detail);
-  }
-
   Status CheckFields(const Node& entry, const std::string& what, FieldNames names) const {
     if (entry.kind != Node::Kind::kMapping)
       return Expected(entry, what + " with the fields " + Join(names, ", "));
@@ -330,8 +323,11 @@ class EntryReader {
     if (entry.is_scalar()) {
       const std::string start = entry.text.substr(0, entry.text.find_first_of(":="));
       if (entry.is_plain && start != entry.text &&
-          server::IsAmong(kRecordFields, TrimWhitespace(start)))
-        WarnOfMissingSpace(entry);
+          server::IsAmong(kRecordFields, TrimWhitespace(start))) {
+        return Refuse(entry, Describe(entry) +
+                                 " is read as one value; put a colon and a space after a field's "
+                                 "name, or quote the text");
+      }
       return AddRecord(WithOnlyField("value", entry), defaults);
     }
     GNEISS_RETURN_IF_ERROR(CheckFields(

@@ -59,16 +59,16 @@ value: ["é\ud83d\ude00\\", '\ud83d\ude00', {"\uD83D\uDE00": a"\ud83d\ude00}])")
   EXPECT_THAT(ErrorOf(R"(value: "\ud83d")"), HasSubstr("invalid YAML"));
 }
 
-TEST(SeedFormatTest, LikelySlipsGetAWarningWithTheirLine) {
+TEST(SeedFormatTest, LikelySlipsAreRefusedWithTheirLine) {
   const std::string start = "topic: t # é\nrecords:\n- ";
   for (const char* slip :
        {"value: {id:1}", "value: {name: Smith, Alice}", "value: {total: 19,90 }",
         "key:a\n  value:b", "value=b", "value: #ff0000", "value: a:1\n    b:2"}) {
-    EXPECT_THAT(Parse(start + slip).warnings, ::testing::ElementsAre(StartsWith("f:3: "))) << slip;
+    EXPECT_THAT(ErrorOf(start + slip), StartsWith("f:3: ")) << slip;
   }
   for (const char* meant : {"value:", "value: # a tombstone", "value: {a: , b: null}", "'key:a'",
                             "http://a", "value: #1\n    a: b", "value: a:1 b:2"}) {
-    EXPECT_THAT(Parse(start + meant).warnings, ::testing::IsEmpty()) << meant;
+    EXPECT_EQ(ErrorOf(start + meant), "") << meant;
   }
 }
 

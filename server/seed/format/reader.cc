@@ -96,8 +96,8 @@ Result<std::vector<fs::path>> SeedFilesOf(const fs::path& path, Seed& seed) {
 Status AddSeedFile(const std::string& name, std::string_view bytes, Seed& seed) {
   GNEISS_ASSIGN_OR_RETURN(const std::string text, NormalizeText(name, bytes));
   const auto file = std::make_shared<const std::string>(name);
-  DocumentBuilder builder(
-      name, [&](const Node& document) { return AddEntries(document, file, seed); }, seed.warnings);
+  DocumentBuilder builder(name,
+                          [&](const Node& document) { return AddEntries(document, file, seed); });
   return IsJson(name, text) ? ParseJsonDocuments(text, builder)
                             : ParseYamlDocuments(text, builder, seed.alias_bytes);
 }

@@ -174,12 +174,13 @@ class YamlReader {
     }
     if (tag.empty() && scalar.style == YAML_PLAIN_SCALAR_STYLE) {
       node.is_plain = true;
-      if (node.text.empty()) WarnOfLostValue(event.start_mark);
+      if (node.text.empty()) GNEISS_RETURN_IF_ERROR(CheckNullIsMeant(event.start_mark));
       static const RE2& fields = *new RE2(R"([\w-]+:\S.* [\w-]+:\S.*)");
       if (event.end_mark.line > event.start_mark.line && builder_.pending_name() != nullptr &&
           RE2::FullMatch(node.text, fields)) {
-        builder_.Warn(node.line, builder_.pending_name()->text,
-                      "these lines are read as one text; put a space after each colon");
+        return builder_.Refuse(
+            node.line,
+            "these lines are read as one text; put a space after each colon, or quote the text");
       }
       node.kind = server::IsAmong(kNulls, node.text) ? Node::Kind::kNull : Node::Kind::kUnquoted;
     }
@@ -187,18 +188,18 @@ class YamlReader {
   }
 
   // Valid YAML for null, but hardly meant so.
-  void WarnOfLostValue(const yaml_mark_t& mark) {
+  Status CheckNullIsMeant(const yaml_mark_t& mark) {
     const std::size_t offset = cursor_.OffsetOf(mark);
     const Node* const name = builder_.pending_name();
     static const RE2& comment = *new RE2(R"(^[ \t]+#[^\s#])");
     if (RE2::PartialMatch(AsRe2Input(text_.substr(offset, 80)), comment)) {
-      builder_.Warn(LineOf(mark), name != nullptr ? name->text : "",
-                    "is null, since # begins a comment; quote the text");
-    } else if (name != nullptr && !TrimWhitespace(text_.substr(0, offset)).ends_with(':')) {
-      builder_.Warn(name->line, name->text,
-                    "is read as a name without a value; put a space after a colon, and quote text "
-                    "that has a comma");
+      return builder_.Refuse(LineOf(mark),
+                             "is null, since # begins a comment; quote the text, or write null");
     }
+    if (name == nullptr || TrimWhitespace(text_.substr(0, offset)).ends_with(':')) return {};
+    return builder_.Refuse(name->line,
+                           "is read as a name without a value; put a space after a colon, and "
+                           "quote text that has a comma");
   }
 
   Status AddAlias(const std::string& anchor, int line) {
