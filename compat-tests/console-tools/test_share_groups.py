@@ -74,7 +74,17 @@ class ShareGroups(ToolCase):
         name = self.reject_all(copy=True)
         self.recreate_source()
         self.send_back(name, "--execute")
-        self.assertEqual(self.consume(self.topic, 2), ["a", "b"])
+        again = self.consume(self.topic, 2, "--formatter-property", "print.headers=true")
+        self.assertEqual(again, ["h:1\ta", "h:2\tb"])
+
+    def test_no_record_of_a_new_topic_with_the_same_name_is_sent(self) -> None:
+        name = self.reject_all(copy=False)
+        self.recreate_source()
+        self.produce(self.topic, ["unrelated", "records"])
+        self.assertEqual(self.send_back(name, "--execute", expect=1), 0)
+        self.assertIn("another topic id", self.stderr)
+        self.assertEqual(self.send_back(name, "--execute", "--same-topic", expect=1), 0)
+        self.assertIn("another record has its offset", self.stderr)
 
     def test_a_missing_record_stops_the_tool(self) -> None:
         name = self.reject_all(copy=False)

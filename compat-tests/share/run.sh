@@ -9,5 +9,5 @@ export COMPAT_RECOVERY=rebootstrap # harness/committed.py says why
 python=$(python3 -c 'import sys; from harness import packages; print(packages.python_with(*sys.argv[1:]))' \
   "$COMPAT_WORK_DIR" "$here/../python/requirements.txt")
 cd "$here"
-[ $# -gt 0 ] || set -- journal_test test_recovery test_stale_state test_dead_letters test_extensions test_metrics test_java test_kills test_roles test_joining
+[ $# -gt 0 ] || set -- journal_test test_defaults test_recovery test_stale_state test_dead_letters test_extensions test_metrics test_java test_kills test_roles test_joining
 exec "$python" -m harness.unit "$@"

@@ -60,11 +60,14 @@ class RawMemberCase(StandaloneCase):
         super().setUp()
         self.topic_id = share.create_topic(self.call, TOPIC, 1)
 
-    def join(self) -> ShareMember:
+    def connect(self) -> share.Call:
         client = WireClient(self.bootstrap, "test")
         self.addCleanup(client.close)
         client.call("FindCoordinator", 6, CoordinatorKeys=[GROUP])
-        member = ShareMember(client.call, GROUP, self.unique("m"), self.topic_id)
+        return client.call
+
+    def join(self) -> ShareMember:
+        member = ShareMember(self.connect(), GROUP, self.unique("m"), self.topic_id)
         self.wait_until(lambda: member.poll_assignment(TOPIC), "an assignment")
         return member
 

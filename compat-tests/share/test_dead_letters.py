@@ -34,9 +34,10 @@ class RefusedLetterTest(RawMemberCase):
         letters = self.reject(b"v", {"cleanup.policy": "compact"})
         self.assertEqual(letters, [(b"workers:jobs-0@0", b"job"), (b"workers:jobs-0@1", b"v")])
 
-    def test_letter_that_fits_in_no_form_is_logged(self) -> None:
+    def test_letter_that_fits_in_no_form_goes_to_the_internal_topic(self) -> None:
         self.assertEqual(self.reject(b"v", {"max.message.bytes": "100"}), [])
-        self.assertRegex(self.broker.log_tail(), "without a dead letter group=workers.* offset=1")
+        letters = committed.read_all(self.bootstrap, "__dead_letters." + TOPIC, 1)
+        self.assertEqual([one.value() for one in letters], [b"job", b"v"])
 
     def test_unusable_name_is_refused(self) -> None:
         for name in ("jobs.DLT", "dlq.a b"):

@@ -19,6 +19,7 @@ class JoiningTest(RawMemberCase):
     def test_record_states_delivery_counts_and_group_configs_are_kept(self) -> None:
         share.configure_group(self.call, GROUP, {"share.record.lock.duration.ms": "59000"})
         checked(self.hold(4).acknowledge((0, 3, [ACCEPT, RELEASE, REJECT, RELEASE])))
+        self.wait_until(lambda: share.lags(self.call, GROUP) == [2], "the dead letter")
         self.produce(1)
         self.assertEqual(self.broker.stop(), 0)
         cluster = self.enterContext(Cluster(self.folder, broker_kinds(), 1, SETTINGS))

@@ -46,6 +46,7 @@ class StandaloneTest(RawMemberCase):
     def test_backlog_is_known_before_the_first_fetch(self) -> None:
         checked(share.produce(self.call, TOPIC, OLD_BATCH))
         self.produce(2)
+        share.configure_group(self.call, GROUP, {"share.auto.offset.reset": "earliest"})
         self.join()
         for reset, lag in LAG_BY_RESET.items():
             share.configure_group(self.call, GROUP, {"share.auto.offset.reset": reset})
@@ -103,6 +104,7 @@ class ClusterTest(ClusterCase):
     def test_lag_and_dead_letters_cross_brokers(self) -> None:
         cluster = self.cluster
         share.configure_group(cluster.ask, GROUP, {"errors.deadletterqueue.topic.name": LETTERS})
+        share.configure_group(cluster.ask, GROUP, {"share.auto.offset.reset": "earliest"})
         topic_id = share.create_topic(cluster.ask, TOPIC, 1)
         share.create_topic(cluster.ask, LETTERS, 1, DEAD_LETTER_TOPIC)
         find = functools.partial(cluster.ask, "FindCoordinator", 6, CoordinatorKeys=[GROUP])
