@@ -29,6 +29,7 @@ KINDS = {
     "tiered": test_tiered.TIERED,
     "compacted": {"cleanup.policy": "compact", "segment.ms": "1", "max.compaction.lag.ms": "1"},
 }
+SKIP_LOST = "--set=gneiss.remote.restore.skip.lost.objects=true"
 
 
 @dataclasses.dataclass
@@ -138,7 +139,8 @@ class BackupAccidentsTest(test_tiered.TieredClusterCase):
         """Only a restore that owns the bucket reads past a gap of a tiered topic."""
         takes_over = bool(promised["tiered"]["gaps"])
         flag = "--take_over" if takes_over else "--set=gneiss.remote.read.only=true"
-        restored = self.restore("--restore", flag)
+        has_gaps = any(one["gaps"] for one in promised.values())
+        restored = self.restore("--restore", flag, *has_gaps * [SKIP_LOST])
         for topic in self.topics:
             self.check_records(restored.bootstrap, topic, promised[topic.name]["end_offset"])
         restored.stop()
@@ -204,7 +206,7 @@ class BackupAccidentsTest(test_tiered.TieredClusterCase):
 
     def drill(self) -> None:
         self.assertRaisesRegex(RuntimeError, "owner is running", self.restore, "--restore")
-        forced = self.restore("--restore", "--take_over")
+        forced = self.restore("--restore", "--take_over", SKIP_LOST)
         producer = Producer({"bootstrap.servers": forced.bootstrap, "log_level": 0})
         for topic in self.topics:
             producer.produce(topic.name, b"of the drill", b"key")

@@ -41,7 +41,9 @@ class SnapshotDowngradeTest(unittest.TestCase):
 
     @contextlib.contextmanager
     def running(self, program: str, *flags: str) -> Iterator[BrokerProcess]:
-        command = [*shlex.split(program), *SETTINGS, *flags]
+        (self.folder / "bucket").mkdir(exist_ok=True)
+        url = f"--set=gneiss.remote.url=file://{self.folder}/bucket"
+        command = [*shlex.split(program), *SETTINGS, url, *flags]
         broker = BrokerProcess(command, self.data, self.folder / "log")
         broker.start()
         try:

@@ -8,7 +8,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 export PYTHONPATH="$here/.." PYTHONDONTWRITEBYTECODE=1
 cd "$here"
 [ $# -gt 0 ] || set -- test_tools test_producer test_consumer_groups test_console_consumer test_cluster_tools \
-  test_share_groups
+  test_share_groups test_exit_codes
 for tools in ${COMPAT_TOOLS:-${COMPAT_BUILD_DIR:+native} kafka}; do
   echo "$tools tools:" >&2
   COMPAT_TOOLS=$tools python3 -m harness.unit "$@"

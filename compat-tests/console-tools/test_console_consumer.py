@@ -8,7 +8,15 @@ import tempfile
 import unittest
 
 from harness.broker_process import BrokerProcess
-from harness.tools import TOOLS, ToolCase, ToolRunner, java_command, native_program, table
+from harness.tools import (
+    TOOLS,
+    ToolCase,
+    ToolRunner,
+    java_command,
+    native_program,
+    nothing_done,
+    table,
+)
 
 PROTOCOLS = ["group.protocol=classic", "group.protocol=consumer"]
 FAST_HEARTBEAT = "heartbeat.interval.ms=100"
@@ -130,7 +138,8 @@ class ConsoleConsumerTest(ToolCase):
             ("none", beyond, [], "OffsetOutOfRangeException"),
         ]:
             reset = settings(f"auto.offset.reset={policy}")
-            self.assertEqual(self.consume(topic, 1, *reset, start=start), lines)
+            code = 0 if lines else nothing_done()
+            self.assertEqual(self.consume(topic, 1, *reset, start=start, expect=code), lines)
             self.assertIn(error, self.stderr)
 
     def test_extreme_values_that_java_accepts(self) -> None:
@@ -163,7 +172,7 @@ class ConsoleConsumerTest(ToolCase):
             "sasl.mechanism=PLAIN",
             f'{jaas} username="a" password="wrong";',
         )
-        self.assertEqual(self.consume("orders", 1, *login), [])
+        self.assertEqual(self.consume("orders", 1, *login, expect=nothing_done()), [])
         self.assertIn("SaslAuthenticationException: Authentication failed", self.stderr)
 
     def test_formatters_of_internal_topics_print_as_kafkas(self) -> None:

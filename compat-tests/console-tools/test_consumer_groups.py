@@ -258,7 +258,7 @@ class DeleteTest(GroupCase):
         one, other = self.filled_topic(), self.filled_topic()
         group = self.make_group(other, 2, self.make_group(one, 2))
         missing = self.unique("missing")
-        out = self.groups(
+        out = self.refused(
             "--delete-offsets", "--group", group, "--topic", f"{one}:0", "--topic", missing
         )
         status = {line.split()[0]: line for line in out.splitlines() if "compat-" in line}
@@ -287,7 +287,8 @@ class DeleteTest(GroupCase):
 class ValidateRegexTest(GroupCase):
     def test_the_syntax_of_re2_is_checked(self):
         for pattern, verdict in [("a.*b", "is valid"), ("a(b", "is invalid: missing closing )")]:
-            out = self.run_locally("consumer-groups", "--validate-regex", pattern)
+            code = 0 if verdict == "is valid" else nothing_done()
+            out = self.run_locally("consumer-groups", "--validate-regex", pattern, expect=code)
             self.assertIn(f"`{pattern}` {verdict}", out)
 
 

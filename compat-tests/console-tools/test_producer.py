@@ -8,7 +8,7 @@ import tempfile
 import unittest
 
 from harness.broker_process import BrokerProcess
-from harness.tools import ToolCase, command_of, native_program
+from harness.tools import ToolCase, command_of, native_program, nothing_done
 
 LINES = [str(number) for number in range(100)]
 KEYED = ("--reader-property", "parse.key=true")
@@ -61,7 +61,13 @@ class ConsoleProducerTest(ProducerCase):
         topic = self.create_topic(configs=["max.message.bytes=500"])
         # Otherwise Kafka's producer lets its second batch overtake the first, which is split.
         options = settings("max.in.flight.requests.per.connection=1")
-        errors = self.send(topic, ["x" * 2**20, *LINES, "x" * 600], "--batch-size=600", *options)
+        errors = self.send(
+            topic,
+            ["x" * 2**20, *LINES, "x" * 600],
+            "--batch-size=600",
+            *options,
+            expect=nothing_done(),
+        )
         self.assertEqual(errors.count("Error when sending message"), 2, errors)
         self.assertIn("The message is 1048664 bytes when serialized", errors)
         self.assertEqual(self.read(topic, 100), LINES)
@@ -77,7 +83,7 @@ class ConsoleProducerTest(ProducerCase):
         self.assertEqual(sum(self.ends(topic)), 1)
 
     def test_an_invalid_topic_is_logged(self) -> None:
-        self.assertIn("InvalidTopicException", self.send("a/b", ["v"]))
+        self.assertIn("InvalidTopicException", self.send("a/b", ["v"], expect=nothing_done()))
 
     def test_unusable_settings_are_refused(self) -> None:
         for pair in ("delivery.timeout.ms=2000", "partitioner.class=com.example.Mine"):
@@ -107,7 +113,7 @@ class DeliveryTest(ProducerCase):
         # Kafka 4.4's producer never separates the large record from the small ones after it. It
         # splits that batch until its sender thread overflows the stack, and loses the rest.
         topic = self.create_topic(configs=["max.message.bytes=500"])
-        errors = self.send(topic, [*LINES, "x" * 600, "x" * 2**20, *LINES])
+        errors = self.send(topic, [*LINES, "x" * 600, "x" * 2**20, *LINES], expect=nothing_done())
         self.assertEqual(errors.count("Error when sending message"), 2, errors)
         self.assertIn("The message is 1048664 bytes when serialized", errors)
         self.assertEqual(self.read(topic, 200), LINES * 2)
@@ -120,7 +126,10 @@ class DeliveryTest(ProducerCase):
 
     def test_a_topic_that_cannot_be_created_yet_is_waited_for(self) -> None:
         self.own_broker("default.replication.factor=3")
-        self.assertIn("not present in metadata", self.send("t", ["v"], "--max-block-ms=300"))
+        self.assertIn(
+            "not present in metadata",
+            self.send("t", ["v"], "--max-block-ms=300", expect=nothing_done()),
+        )
 
     def test_a_signal_flushes(self) -> None:
         topic = self.create_topic()
@@ -151,7 +160,7 @@ class DeliveryTest(ProducerCase):
             self.wait_until(lambda: self.ends(topic) == [1], "the first record")
             broker.kill()
             self.assertIn("Expiring 1 record(s)", tool.communicate("second", timeout=60)[1])
-        errors = self.send(topic, ["v"], "--max-block-ms=100")
+        errors = self.send(topic, ["v"], "--max-block-ms=100", expect=nothing_done())
         self.assertIn("not present in metadata after 100 ms", errors)
 
 

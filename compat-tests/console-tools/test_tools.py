@@ -162,7 +162,8 @@ class ProduceAndConsumeTest(ToolCase):
 
     def test_a_record_that_is_too_large_is_reported(self):
         topic = self.create_topic(configs=["max.message.bytes=1000"])
-        self.produce(topic, ["x" * 2000])
+        line = b"x" * 2000
+        self.run_tool("console-producer", "--topic", topic, stdin=line, expect=nothing_done())
         self.assertIn("RecordTooLargeException", self.stderr)
 
     def test_verifiable_clients_agree(self):

@@ -67,10 +67,12 @@ class BrowserTest(BrowserCase):
         self.page.expect_all("del", ['"type": "int"'])
 
     def test_a_tiered_topic_shows_both_sizes_and_its_remote_records(self) -> None:
+        bucket = self.enterContext(tempfile.TemporaryDirectory())
         self.start(
             {
                 **ALL_CHANGES,
                 "remote.log.storage.system.enable": "true",
+                "gneiss.remote.url": f"file://{bucket}",
                 "remote.log.manager.task.interval.ms": "50",
                 "log.retention.check.interval.ms": "200",
                 "log.local.retention.bytes": "0",

@@ -139,9 +139,14 @@ def clone(scene: Scene) -> Copy:
     return Copy(brokers, written, names)
 
 
+def upload_beside_open_transaction(brokers: Deployment) -> None:
+    problems = backup.report(brokers.bootstrap, "now")["problems"]
+    assert problems and all("an open transaction" in one for one in problems), problems
+
+
 def restore(scene: Scene) -> Copy:
     brokers, written = scene.source(), scene.written()
-    backup.run(brokers.bootstrap, "now")
+    upload_beside_open_transaction(brokers)
     scene.written()
     brokers.nodes[0].kill()
     return Copy(scene.start("copy", flags=["--restore", "--take_over"]), written)
@@ -165,7 +170,7 @@ def undo_expired(scene: Scene) -> Copy:
     brokers, written = scene.source(), scene.written()
     names = renamed(topic for topic in TOPICS if "cleanup.policy" not in TOPICS[topic])
     del names["due"]  # which has no records
-    backup.run(brokers.bootstrap, "now")
+    upload_beside_open_transaction(brokers)
     for topic, name in names.items():
         scene.model.delete_records(topic, -1)
         log = scene.model.logs.get(topic)
@@ -183,7 +188,7 @@ def undo_replaced(scene: Scene) -> Copy:
     second = scene.start("second", flags=["--restore", "--take_over"])
     scene.model = Model(scene.stack, second)
     written = scene.written()
-    backup.run(second.bootstrap, "now")
+    upload_beside_open_transaction(second)
     second.nodes[0].stop()
     backup.run(first.bootstrap, "take-back")
     names = renamed(topic for topic in TOPICS if topic != "due")
@@ -215,7 +220,9 @@ def set_aside_restore(scene: Scene) -> Copy:
 def export_and_seed(scene: Scene) -> Copy:
     brokers, written = scene.source(), scene.written()
     seed = scene.folder / "seed.yaml"
-    seed.write_text(tool(brokers, "export", "--bootstrap-server", brokers.bootstrap))
+    export = brokers.run("export", "--bootstrap-server", brokers.bootstrap)
+    assert export.returncode == 2 and "an open transaction" in export.stderr, export.stderr
+    seed.write_text(export.stdout)
     return Copy(scene.start("copy", bucket="copy", flags=[f"--seed={seed}"]), written)
 
 

@@ -265,7 +265,8 @@ class Scenario:
         is_gone = self._case.damage == "delete" and self._case.kind.name in ("store", "metadata")
         if is_gone or "metadata cannot be repaired" in repair.stderr:
             return "needs-backup"
-        assert repair.returncode == 0, repair.stderr
+        has_lost = " lost " in repair.stdout or " offline " in repair.stdout
+        assert repair.returncode == (2 if has_lost else 0), repair.stderr
         self._nodes.start(self._victim)
         self._nodes.await_ready()
         self._check_loss(repair.stdout)

@@ -2,8 +2,17 @@
 """Whatever copies a topic: buckets, snapshots, seeds, clones, caches, mirrors and forwarding."""
 
 import shutil
+import tempfile
 
-from events_case import EAGERLY_COMPACTED, INVALID_CONFIG, EventsCase, await_equal, values, wait_for
+from events_case import (
+    EAGERLY_COMPACTED,
+    INVALID_CONFIG,
+    Brokers,
+    EventsCase,
+    await_equal,
+    values,
+    wait_for,
+)
 from harness import backup
 from harness.event_topics import CONDITIONAL, FAR, INVALID_RECORD, KEY_ORDER, PAST, delay_to, record
 from harness.raw_producer import RawProducer, list_offset
@@ -14,8 +23,12 @@ EARLIEST_LOCAL = -4
 
 
 class CopiesTest(EventsCase):
+    def start_with_bucket(self) -> Brokers:
+        bucket = self._stack.enter_context(tempfile.TemporaryDirectory())
+        return self.start(BUCKET | {"gneiss.remote.url": f"file://{bucket}"})
+
     def test_meets_tiering(self) -> None:
-        brokers = self.start(BUCKET)
+        brokers = self.start_with_bucket()
         for configs in (CONDITIONAL, delay_to("jobs")):
             self.assert_not_created(configs | TIERED, "(?i)remote|tiered")
             errors = brokers.alter(self.create(configs), "remote.storage.enable", "true")
@@ -63,7 +76,7 @@ class CopiesTest(EventsCase):
         await_equal(lambda: brokers.pending(timers), ["far"])
 
     def test_an_undo_beside_a_live_delay_topic_has_no_target(self) -> None:
-        brokers = self.start(BUCKET)
+        brokers = self.start_with_bucket()
         timers, _ = self.create_timers({"gneiss.remote.backup": "true"})
         brokers.send(timers, record("a", "far", at=FAR))
         backup.run(brokers.bootstrap, "now")

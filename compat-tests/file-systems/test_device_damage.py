@@ -153,5 +153,6 @@ class DeviceDamageTest(VolumeCase):
 
     def _repair(self, *flags: str) -> str:
         repaired = self.deployment.run("repair", f"--data_dir={self.volumes[0].path}", *flags)
-        self.assertEqual(repaired.returncode, 0, repaired.stderr)
+        has_problem = " lost " in repaired.stdout or " would be repaired " in repaired.stdout
+        self.assertEqual(repaired.returncode, 2 if has_problem else 0, repaired.stderr)
         return repaired.stdout

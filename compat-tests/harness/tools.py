@@ -188,7 +188,7 @@ class NativeRunner:
 
 
 def nothing_done() -> int:
-    """The exit code after every requested change failed. Kafka's tools only print the errors."""
+    """The exit code after something that was asked has failed. Kafka's tools only print the errors."""
     return 1 if native_program() else 0
 
 
@@ -277,7 +277,12 @@ class ToolCase(CompatCase):
         )
 
     def consume(
-        self, topic: str, count: int, *arguments: str, start: Sequence[str] = ("--from-beginning",)
+        self,
+        topic: str,
+        count: int,
+        *arguments: str,
+        start: Sequence[str] = ("--from-beginning",),
+        expect: int = 0,
     ) -> list[str]:
         out = self.run_tool(
             "console-consumer",
@@ -289,5 +294,6 @@ class ToolCase(CompatCase):
             "30000",
             *start,
             *arguments,
+            expect=expect,
         )
         return out.splitlines()

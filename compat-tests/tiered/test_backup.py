@@ -139,12 +139,31 @@ class BackupTest(BackupCase):
         offline = backup.report("", "status", f"--set=gneiss.remote.url=file://{self.bucket}")
         gaps = offline["partitions"][TOPIC, 0]["gaps"]
         self.assertEqual(gaps, [{"start_offset": begin, "end_offset": end}])
-        self.start({}, "restored", "--restore")
+        with self.assertRaisesRegex(RuntimeError, f"lacks the offsets {begin}-.*skip.lost.objects"):
+            self.start({}, "restored", "--restore", "--take_over")
+        self.start(
+            {"gneiss.remote.restore.skip.lost.objects": "true"},
+            "restored",
+            "--restore",
+            "--take_over",
+        )
         log = self.broker.log.read_text()
         self.assertIn(f"lost partition={TOPIC}-0 offsets={begin}-{end - 1}", log)
         self.assertIn(f"not uploaded partition={TOPIC}-0 offsets=3000-3004", log)
         expected = [(i, self.sent[i].value) for i in (*range(begin), *range(end, 3000))]
         self.assertTrue(read_partitions(self.bootstrap, TOPIC, 1)[0] == expected)
+
+    def test_now_fails_for_records_behind_an_open_transaction(self) -> None:
+        self.start_with_records(1)
+        producer = self.producer(transactional_id="hanging")
+        producer.init_transactions()
+        producer.begin_transaction()
+        producer.produce(TOPIC, b"open")
+        producer.flush()
+        self.write(1)
+        self.assertIn("offsets 1-2 are not uploaded", self.backup("now", code=backup.PROBLEMS))
+        producer.commit_transaction()
+        self.backup("now")
 
     def test_offsets_are_not_uploaded_before_the_results_of_their_transaction(self) -> None:
         self.start_with_records()
@@ -199,10 +218,8 @@ class BackupTest(BackupCase):
         self.produce(TOPIC, [Record(b"value", timestamp=records.BEGAN_MS + 3_000_000)])
         self.wait_until(lambda: self.offset(LOCAL) == 1, "local retention")
 
-    def test_a_backup_setting_without_tiered_storage_is_reported(self) -> None:
-        self.start({"remote.log.storage.system.enable": "false"})
-        self.wait_for_log("backs nothing up")
-        self.assertIn("\ngneiss_remote_writable 0", self.page("/metrics"))
+    def test_the_status_without_tiered_storage_names_the_setting(self) -> None:
+        self.start({"remote.log.storage.system.enable": "false", "gneiss.remote.backup": "false"})
         share.create_topic(self.call, TOPIC, 3)
         cause, _ = self.backup("status", code=backup.PROBLEMS).splitlines()
         self.assertIn("system.enable=true", cause)
@@ -210,6 +227,8 @@ class BackupTest(BackupCase):
     def test_a_topic_without_a_backup_is_named_with_the_remedy(self) -> None:
         self.start({"gneiss.remote.backup": "false"})
         share.create_topic(self.call, TOPIC, 1)
+        self.assertIn("no topic is backed up", self.backup("now", code=backup.PROBLEMS))
+        share.create_topic(self.call, "chosen", 1, {"gneiss.remote.backup": "true"})
         output = self.backup("now")
         self.assertIn(f"Not backed up, for lack of gneiss.remote.backup=true: {TOPIC}", output)
         self.assertNotIn("The backup has no problems", output)

@@ -31,7 +31,7 @@ class DirectoryTest(TieredCase):
     def test_the_commands_of_the_manual(self) -> None:
         self.start()
         page = self.manual("tiered-storage.md")
-        page.words["gneiss-data"] = "data"
+        page.words["/mnt/bucket"] = "data/remote"
         create, offsets, dump = page.commands("Tier a topic")
         page.run(create)
         self.produce(TOPIC, [Record(bytes(100_000))] * 30)
@@ -137,6 +137,24 @@ class DirectoryTest(TieredCase):
         self.write(10)
         self.wait_until_remote()
         self.read_messages(TOPIC, 10, start=10)
+
+    def test_a_start_without_a_bucket_names_the_line_to_add(self) -> None:
+        unset = {"gneiss.remote.url": ""}
+        with self.assertRaisesRegex(RuntimeError, "add the line gneiss.remote.url=file:///DIR"):
+            self.start(unset, "new")
+        off = {"remote.log.storage.system.enable": "false", "gneiss.remote.backup": "true"}
+        with self.assertRaisesRegex(RuntimeError, "nothing is backed up"):
+            self.start(off, "new")
+        self.start_with_history()
+        self.snapshot("copy")
+        self.broker.stop()
+        for name in ("data", "copy"):
+            with self.assertRaisesRegex(
+                RuntimeError, "add the line gneiss.remote.url=file://.*/data/remote"
+            ):
+                self.start(unset, name)
+        self.start()
+        self.assert_reads_back(TOPIC, self.sent)
 
     def test_another_broker_does_not_start_on_the_bucket(self) -> None:
         self.start_with_history()

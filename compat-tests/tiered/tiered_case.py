@@ -57,7 +57,8 @@ class TieredCase(OwnBrokerCase, ClientCase):
         work_dir = os.environ["COMPAT_WORK_DIR"]
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir=work_dir)))
         self.program = shlex.split(os.environ["COMPAT_BROKER"])
-        self.settings = dict(SETTINGS)
+        (self.folder / "data/remote").mkdir(parents=True)
+        self.settings = SETTINGS | {"gneiss.remote.url": f"file://{self.folder}/data/remote"}
         self.environment = {"no_proxy": "127.0.0.1", "AWS_EC2_METADATA_DISABLED": "true"}
         self.sent: list[Record] = []
         self._killed: list[BrokerProcess] = []
