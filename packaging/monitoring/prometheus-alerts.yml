@@ -200,6 +200,12 @@ groups:
         annotations:
           summary: 'Share group {{ $labels.group }} is {{ $value | humanizeDuration }} behind on {{ $labels.topic }}'
           runbook: docs/troubleshooting.md#share-groups
+      - alert: GneissShareGroupGaveUp
+        expr: sum by (job, group) (increase(gneiss_share_internal_dead_letters_total[1h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'Share group {{ $labels.group }} has given up records, which kafka-dead-letters --list shows'
+          runbook: docs/share-groups.md#dead-letters
       - alert: GneissDeadLettersStuck
         expr: sum by (job, group) (gneiss_share_archiving_records) > 0
         for: 10m
