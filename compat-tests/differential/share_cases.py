@@ -264,7 +264,10 @@ def dead_letters(talk: ShareConversation) -> None:
         asked = {"FetchOffset": offset, "PartitionMaxBytes": 1 << 20}
         topics = [{"Topic": "dlq.all", "Partitions": [asked]}]
         response = talk.ask("Fetch", 12, MaxWaitMs=WAIT_MS, MinBytes=1, Topics=topics)
-        talk.note("letter", share.partitions_of(response)[0]["Records"][records.HEADER.size :])
+        letter = share.partitions_of(response)[0]["Records"][records.HEADER.size :]
+        # Without the headers that follow Kafka's, and so without its length and their count.
+        fields, _, headers = letter[2:].partition(b"$__dlq.errors.topic")
+        talk.note("letter", fields[:-1] + headers.partition(b"*__dlq.errors.topic.id")[0])
         talk.drain(a, 1 - offset)
 
 

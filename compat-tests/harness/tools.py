@@ -188,7 +188,7 @@ class NativeRunner:
 
 
 def nothing_done() -> int:
-    """The exit code after something that was asked has failed. Kafka's tools only print the errors."""
+    """The exit code after any failure. Kafka's tools only print the errors."""
     return 1 if native_program() else 0
 
 
