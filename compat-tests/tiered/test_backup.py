@@ -4,6 +4,7 @@
 import pathlib
 import shlex
 import shutil
+from concurrent.futures import ThreadPoolExecutor
 
 from confluent_kafka import TopicPartition
 
@@ -90,6 +91,18 @@ class BackupTest(BackupCase):
         self.assertEqual(self.alter({"gneiss.remote.delete.delay.ms": "0"}, ""), 0)
         self.wait_until(lambda: "Deleted" not in self.backup("status"), "the purge")
         self.assertEqual(self.objects(), [])
+
+    def test_a_running_share_group_resumes_where_it_was(self) -> None:
+        self.start_with_records(6)
+        member = self.share_member("workers")
+        self.write(4)
+        self.delete()
+        undo = self.enterContext(ThreadPoolExecutor(1)).submit(self.backup, "undo", TOPIC)
+        while not undo.done():
+            member.poll_assignment(TOPIC)
+        self.assertIn("Restored the offsets of group workers", undo.result())
+        self.wait_until(lambda: member.poll_assignment(TOPIC), "an assignment")
+        self.assertEqual(share.lags(self.call, "workers"), [4])
 
     def test_an_undo_names_its_gaps(self) -> None:
         self.start_with_records(3000)

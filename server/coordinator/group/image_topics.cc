@@ -3,6 +3,8 @@
 
 #include <utility>
 
+#include "server/metadata/remote_configs.h"
+
 namespace gneiss::server {
 namespace {
 
@@ -24,6 +26,9 @@ class ImageTopics final : public GroupTopics {
   }
   bool IsCopy(const std::string& name) const override {
     return image_->Configs(ConfigResourceType::kTopic, name).contains(kUpstreamSourceConfig);
+  }
+  bool IsBeingRestored(const std::string& name) const override {
+    return image_->Configs(ConfigResourceType::kTopic, name).contains(kRemoteSourceConfig);
   }
   std::int64_t version() const override { return image_->offset().value(); }
 

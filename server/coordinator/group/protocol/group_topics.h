@@ -28,6 +28,8 @@ class GroupTopics {
   virtual std::vector<std::string> Names() const = 0;  // of all topics, ascending
   // Whether the topic is a cache or mirror.
   virtual bool IsCopy(const std::string& /*name*/) const { return false; }
+  // Whether an undo is still restoring its records and offsets.
+  virtual bool IsBeingRestored(const std::string& /*name*/) const { return false; }
   // Grows with every change of the metadata.
   virtual std::int64_t version() const = 0;
 };

@@ -283,6 +283,10 @@ std::optional<ShareStateChange> ShareGroup::BeginInitialize(const ShareGroupCont
   for (const std::string& name : subscriptions_.Topics()) {
     const std::optional<GroupTopic> topic = context.topics.Find(name);
     if (!topic) continue;
+    if (context.topics.IsBeingRestored(name)) {  // the undo sets the offsets that the group had
+      partitions_changed_ = true;
+      continue;
+    }
     // All records of an added partition or an awaited topic are new to the group. But a cache or
     // mirror appears with the history of its upstream topic.
     const bool is_new = stored_.partitions.initialized.contains(topic->id) ||
@@ -305,6 +309,18 @@ std::optional<ShareStateChange> ShareGroup::BeginInitialize(const ShareGroupCont
 
 ErrorCode ShareGroup::CheckDelete() const {
   if (!stored_.members.empty()) return ErrorCode::kNonEmptyGroup;
+  return in_flight_ ? ErrorCode::kCoordinatorLoadInProgress : ErrorCode::kNone;
+}
+
+ErrorCode ShareGroup::CheckAlter(const ShareStartOffsets& offsets,
+                                 const GroupTopics& topics) const {
+  const auto is_of_undo = [&](const auto& entry) {
+    const auto& [id, partition] = entry.first;
+    const std::optional<GroupTopic> topic = topics.Find(id);
+    return topic && topics.IsBeingRestored(topic->name) &&
+           !stored_.partitions.IsInitialized(id, partition);
+  };
+  if (offsets.empty() || !std::ranges::all_of(offsets, is_of_undo)) return CheckDelete();
   return in_flight_ ? ErrorCode::kCoordinatorLoadInProgress : ErrorCode::kNone;
 }
 

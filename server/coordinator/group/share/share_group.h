@@ -59,7 +59,9 @@ class ShareGroup {
 
   // Whether the group may be deleted, or its offsets changed.
   ErrorCode CheckDelete() const;
-  // Both add what they leave out to `refused`. REQUIRES: CheckDelete passes.
+  // Beside members, an undo may set the offsets of partitions that they have never had.
+  ErrorCode CheckAlter(const ShareStartOffsets& offsets, const GroupTopics& topics) const;
+  // Both add what they leave out to `refused`. REQUIRES: their check passes.
   ShareStateChange BeginAlter(const ShareStartOffsets& offsets, const GroupTopics& topics,
                               ShareStateErrors& refused);
   ShareStateChange BeginDelete(const std::set<Uuid>& topic_ids, const GroupTopics& topics,

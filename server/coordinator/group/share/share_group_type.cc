@@ -209,11 +209,12 @@ ShareGroupPartitions ShareGroupType::Partitions(const std::string& name) const {
   return {.topics = std::move(partitions.initialized)};
 }
 
-ShareOffsetsResult ShareGroupType::CheckOffsetsChange(const std::string& name) const {
+ShareOffsetsResult ShareGroupType::CheckOffsetsChange(const std::string& name,
+                                                      const ShareStartOffsets& altered) const {
   const GroupEntry* const group = groups_.Find(name);
   const auto* const share = MachineOf<ShareGroup>(group);
   if (share == nullptr) return NoShareGroup<ShareOffsetsResult>(name, group);
-  return {.error = share->CheckDelete()};
+  return {.error = share->CheckAlter(altered, *sources_.topics())};
 }
 
 void ShareGroupType::AlterOffsets(const std::string& name, const ShareStartOffsets& offsets,
@@ -225,7 +226,8 @@ void ShareGroupType::AlterOffsets(const std::string& name, const ShareStartOffse
     }
     groups_.Put(name, *this, std::make_unique<ShareGroupMachineState>(ShareGroup()));
   }
-  if (ShareOffsetsResult check = CheckOffsetsChange(name); check.error != ErrorCode::kNone) {
+  if (ShareOffsetsResult check = CheckOffsetsChange(name, offsets);
+      check.error != ErrorCode::kNone) {
     return RespondNow(std::move(check), std::move(respond), out);
   }
   GroupEntry& group = *groups_.Find(name);

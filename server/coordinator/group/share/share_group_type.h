@@ -56,7 +56,8 @@ class ShareGroupType final : public GroupType {
   struct PendingChange;
 
   ShareGroupContext ContextOf(const std::string& name, const GroupTopics& topics) const;
-  ShareOffsetsResult CheckOffsetsChange(const std::string& name) const;
+  ShareOffsetsResult CheckOffsetsChange(const std::string& name,
+                                        const ShareStartOffsets& altered = {}) const;
   ChangeDone RespondWithOffsets(const std::string& name, ShareStateErrors refused,
                                 Responder<ShareOffsetsResult> respond);
   // Writes the group's changes. `done` runs, without the mutex, when they are durable or have
