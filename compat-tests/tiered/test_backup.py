@@ -264,7 +264,7 @@ class BackupTest(BackupCase):
         page.words["orders"] = TOPIC
         headings = HEADING.findall((DOCS / "backup.md").read_text())
         commands = [one for heading in headings for one in page.commands(heading)]
-        enable, now, check, offline, undelete, unexpire, erase, *restores = commands
+        enable, now, check, offline, undelete, replace, unexpire, erase, *restores = commands
         drill, some_topics, restore, take_back = restores
         page.run(enable)
         self.assertRegex(page.run(now), rf"{TOPIC} +0 +backup +0-9 +none")
@@ -279,6 +279,16 @@ class BackupTest(BackupCase):
         self.assertGreater(self.metric("dropped_bytes"), 0)
         page.run(erase)
         self.assertEqual(self.metric("dropped_bytes"), 0)
+
+        older, newer = Record(b"older"), Record(b"newer")
+        share.create_topic(self.call, "again", 1)
+        self.produce("again", [older])
+        page.run(enable.replace(TOPIC, "again"))
+        share.checked(self.call("DeleteTopics", 3, TopicNames=["again"], TimeoutMs=30_000))
+        share.create_topic(self.call, "again", 1)
+        self.produce("again", [newer])
+        page.run(replace.replace(TOPIC, "again"))
+        self.assert_reads_back("again", [older, newer])
 
         self.write(10)
         page.run(now)
