@@ -88,6 +88,7 @@ void ReadAsBroker(const BrokerConfig& config, StartRefusals& refusals) {
     for (const RegistryListener& listener : registry->listeners)
       refusals.Passes(RestServer::ReadSecurity(OfflineHttpSecurity(config), listener));
   }
+  refusals.Passes(remote::CheckBucketSettings(config));
   const std::string url = remote::StaticSetting(config.static_values, "gneiss.remote.url");
   if (HasTieredStorage(config) && !url.empty() && !url.starts_with("file:///"))
     refusals.Passes(remote::ReadS3Options(url, config.static_values));
