@@ -120,7 +120,8 @@ STEPS = [
         "upgrade",
         5,
         "COMPAT_OTHER_BROKER=$(realpath ../old/build/bin/gneiss) "
-        f"{SUITE} cluster -- test_upgrade test_backup_upgrade test_snapshot_downgrade",
+        f"{SUITE} cluster -- test_upgrade test_backup_upgrade test_snapshot_downgrade "
+        "test_dead_letters_secured",
         WITH_LAST_RELEASE,
     ),
     Step("recipes", 10, f"{SUITE} recipes", OPTIMIZED),

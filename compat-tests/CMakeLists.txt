@@ -58,7 +58,7 @@ compat_suite(upstream 20 SANITIZED PART proxy ARGUMENTS test_proxy test_proxy_se
 compat_suite(share 10 PART limit ARGUMENTS test_state_limit.StateLimitTest
   test_low_disks.StandaloneTest)
 compat_suite(share 15 SANITIZED PART short ARGUMENTS journal_test test_recovery test_extensions
-  test_metrics.StandaloneTest test_stale_state test_dead_letters
+  test_metrics.StandaloneTest test_stale_state test_dead_letters test_defaults
   test_kills.KillsTest.test_librdkafka)
 compat_suite(console 60 SANITIZED)
 compat_suite(registry 10 SANITIZED PART python ARGUMENTS test_clients.PythonTest)
@@ -109,6 +109,7 @@ compat_suite(cluster 20 LONG SANITIZED PART compression ARGUMENTS test_compressi
 compat_suite(cluster 20 LONG SANITIZED PART tiered ARGUMENTS test_tiered.TieredReplicasTest
   test_tiered.TieredDisksTest)
 compat_suite(cluster 700 LONG)
+compat_suite(cluster 20 LONG PART dead_letters ARGUMENTS test_dead_letters_secured)
 compat_suite(cluster 350 LONG PART operations ARGUMENTS test_operations test_secured
   ENVIRONMENT COMPAT_IPV6=1)
 compat_suite(cluster 150 LONG PART quorum ARGUMENTS test_quorum test_quorum_java test_linked_topics
