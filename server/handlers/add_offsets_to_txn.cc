@@ -52,11 +52,13 @@ asio::awaitable<AddOffsetsToTxnHandler::Response> AddOffsetsToTxnHandler::Handle
   ErrorCode error = ErrorCode::kCoordinatorNotAvailable;
   if (partition) {
     const ProducerIdentity caller{ProducerId(request.producer_id), request.producer_epoch};
-    if (CloseIfLate(ctx, ConnectionFences::Kind::kAdd, request.transactional_id, caller))
-      co_return Response();
-    std::vector<TopicPartition> offsets{{kOffsetsTopic, *partition}};
-    error = co_await broker.transactions().AddPartitions(
-        std::move(request.transactional_id), caller, std::move(offsets), kTransactionV0);
+    if (MayBeLate(ctx, ConnectionFences::Kind::kAdd, request.transactional_id, caller)) {
+      error = ErrorCode::kConcurrentTransactions;
+    } else {
+      std::vector<TopicPartition> offsets{{kOffsetsTopic, *partition}};
+      error = co_await broker.transactions().AddPartitions(
+          std::move(request.transactional_id), caller, std::move(offsets), kTransactionV0);
+    }
   }
   Response response;
   response.error_code = ToWire(ForClient(error, ctx.version(), kFirstAddOffsetsWithFencedCode));

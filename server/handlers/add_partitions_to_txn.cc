@@ -99,8 +99,8 @@ asio::awaitable<EntryCodes> AddForClient(RequestContext& ctx, const AskedTransac
   std::vector<TopicPartition> partitions = PartitionsOf(asked.topics);
   if (std::optional<EntryCodes> codes = CodesAtOnce(ctx, asked, partitions))
     co_return std::move(*codes);
-  if (CloseIfLate(ctx, ConnectionFences::Kind::kAdd, asked.transactional_id, CallerOf(asked)))
-    co_return EntryCodes(partitions.size(), ErrorCode::kOperationNotAttempted);
+  if (MayBeLate(ctx, ConnectionFences::Kind::kAdd, asked.transactional_id, CallerOf(asked)))
+    co_return EntryCodes(partitions.size(), ErrorCode::kConcurrentTransactions);
   const std::size_t count = partitions.size();
   const ErrorCode error = co_await ctx.broker().transactions().AddPartitions(
       asked.transactional_id, CallerOf(asked), std::move(partitions), kTransactionV0);

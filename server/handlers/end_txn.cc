@@ -25,8 +25,11 @@ boost::asio::awaitable<EndTxnHandler::Response> EndTxnHandler::Handle(RequestCon
   }
   const ProducerIdentity caller{ProducerId(request.producer_id), request.producer_epoch};
   if (ctx.version() < kFirstWithEpochs &&
-      CloseIfLate(ctx, ConnectionFences::Kind::kEnd, request.transactional_id, caller))
-    co_return Response();
+      MayBeLate(ctx, ConnectionFences::Kind::kEnd, request.transactional_id, caller)) {
+    Response response;
+    response.error_code = ToWire(ErrorCode::kConcurrentTransactions);
+    co_return response;
+  }
   const ProducerAnswer answer = co_await ctx.broker().transactions().End(
       std::move(request.transactional_id), caller,
       request.committed ? TransactionResult::kCommit : TransactionResult::kAbort,

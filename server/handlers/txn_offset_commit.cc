@@ -87,9 +87,11 @@ asio::awaitable<TxnOffsetCommitHandler::Response> TxnOffsetCommitHandler::Handle
     co_return std::move(split.response);
   }
   if (admission == Admission::kVerify &&
-      CloseIfLate(ctx, ConnectionFences::Kind::kOffsets, request.transactional_id,
-                  {entry.batch.producer_id, entry.batch.producer_epoch}, request.group_id))
-    co_return Response();
+      MayBeLate(ctx, ConnectionFences::Kind::kOffsets, request.transactional_id,
+                {entry.batch.producer_id, entry.batch.producer_epoch}, request.group_id)) {
+    split.AnswerAll(ErrorCode::kCoordinatorLoadInProgress);
+    co_return std::move(split.response);
+  }
 
   const bool has_epochs = version >= kFirstCommitWithTopicIds;
   CommitRequest commit{

@@ -42,9 +42,6 @@ std::vector<std::string> UpgradeNotes(const BrokerConfig& config, const CommandL
        "internal topics gain replicas, and gneiss cluster status fails while another topic has "
        "only one; raise or confirm those with gneiss cluster set-replication"},
       {is_broker,
-       "a transactional request on a connection that its producer has replaced now closes that "
-       "connection; clients reconnect, so there is no step"},
-      {is_broker,
        "a record now ages from the later of its timestamp and its arrival, so old timestamps stay "
        "for the whole retention; tests that provoke retention need a short retention.ms"},
       {is_broker && !IsStatedIn(settings, kRetentionMs),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/coordinator/transaction/connection_fences.h"
 
+#include <algorithm>
 #include <functional>
 #include <utility>
 
@@ -9,6 +10,7 @@ namespace {
 
 // Longer than TCP retransmits a segment.
 constexpr std::chrono::minutes kGenerationTime{30};
+constexpr std::size_t kPoolSizeMax = 32;
 constexpr std::size_t kGenerationFencesMax = 50'000;
 
 }  // namespace
@@ -20,12 +22,19 @@ bool ConnectionFences::Admit(const Request& request, TimePoint now) {
   if (request.producer.id == fence.producer.id && request.producer.epoch < fence.producer.epoch)
     return true;
   if (request.producer != fence.producer) fence = {request.producer, request.coordinator_epoch};
-  if (request.coordinator_epoch > fence.coordinator_epoch)
+  // Leaving and returning takes two epochs.
+  const LeaderEpoch last = std::exchange(fence.coordinator_epoch, request.coordinator_epoch);
+  if (request.coordinator_epoch.value() > last.value() + 1)
     fence = {request.producer, request.coordinator_epoch, request.newest_connection};
-  if (request.connection <= fence.up_to && request.connection != fence.except) return false;
+  if (request.connection <= fence.up_to &&
+      std::ranges::count(fence.except, request.connection) == 0) {
+    if (fence.except.size() >= kPoolSizeMax) fence.except.erase(fence.except.begin());
+    fence.except.push_back(request.connection);
+    return false;
+  }
   if (request.kind != Kind::kAdd) {
     fence.up_to = request.newest_connection;
-    fence.except = request.connection;
+    fence.except = {request.connection};
   }
   return true;
 }

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string_view>
 #include <unordered_map>
+#include <vector>
 
 #include "protocol/base/clock.h"
 #include "protocol/base/mutex.h"
@@ -36,15 +37,16 @@ class ConnectionFences {
     std::uint64_t newest_connection = 0;
   };
 
-  // False: its connection has to be closed, so that a producer that still uses it opens a new one.
+  // False: it has to get a retriable error. A producer that has given a connection up sends no
+  // second request on it, so a retry on the same one is admitted.
   bool Admit(const Request& request, TimePoint now) EXCLUDES(mutex_);
 
  private:
   struct Fence {
     ProducerIdentity producer;
     LeaderEpoch coordinator_epoch;
-    std::uint64_t up_to = 0;   // the connections that are fenced,
-    std::uint64_t except = 0;  // but for this one
+    std::uint64_t up_to = 0;              // the connections that are fenced,
+    std::vector<std::uint64_t> except{};  // but for these
   };
   using Fences = std::unordered_map<std::size_t, Fence>;
 

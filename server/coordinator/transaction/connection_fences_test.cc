@@ -37,9 +37,11 @@ TEST_F(ConnectionFencesTest, APoolMayRetryOnAnOlderConnection) {
   EXPECT_TRUE(Admits(kAdd, newer));
   EXPECT_TRUE(Admits(kAdd, older));
   EXPECT_TRUE(Admits(kEnd, older));
-  EXPECT_FALSE(Admits(kAdd, newer));
-  EXPECT_FALSE(Admits(kEnd, newer));
   EXPECT_TRUE(Admits(kOffsets, newer)) << "clients send those on a connection of their own";
+  EXPECT_FALSE(Admits(kAdd, newer));
+  EXPECT_TRUE(Admits(kAdd, newer)) << "it has read the response, so it still uses the connection";
+  EXPECT_TRUE(Admits(kEnd, newer));
+  EXPECT_FALSE(Admits(kEnd, older));
   EXPECT_TRUE(Admits(kEnd, Connect()));
 }
 
@@ -58,16 +60,18 @@ TEST_F(ConnectionFencesTest, OnlyANewerProducerEpochLiftsTheFence) {
 TEST_F(ConnectionFencesTest, ACoordinatorThatReturnsFencesAllOpenConnections) {
   const auto first = Connect();
   EXPECT_TRUE(Admits(kEnd, first));
-  coordinator_epoch_ = LeaderEpoch(2);
+  coordinator_epoch_ = LeaderEpoch(1);  // as when a follower is removed
+  EXPECT_TRUE(Admits(kEnd, first));
+  coordinator_epoch_ = LeaderEpoch(3);
   EXPECT_FALSE(Admits(kEnd, first));
   EXPECT_TRUE(Admits(kEnd, Connect()));
 }
 
 TEST_F(ConnectionFencesTest, AFenceIsForgottenOnlyAfterALongPause) {
-  const auto first = Connect();
+  const auto first = Connect(), second = Connect();
   EXPECT_TRUE(Admits(kEnd, Connect()));
   now_ += std::chrono::minutes(31);
-  EXPECT_FALSE(Admits(kEnd, first));
+  EXPECT_FALSE(Admits(kEnd, second));
   for (int i = 0; i < 2; ++i) {
     now_ += std::chrono::minutes(31);
     EXPECT_TRUE(Admits(kEnd, first, "another"));

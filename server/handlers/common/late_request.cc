@@ -9,9 +9,9 @@
 
 namespace gneiss::server {
 
-bool CloseIfLate(RequestContext& ctx, ConnectionFences::Kind kind,
-                 const std::string& transactional_id, const ProducerIdentity& producer,
-                 const std::string& group) {
+bool MayBeLate(const RequestContext& ctx, ConnectionFences::Kind kind,
+               const std::string& transactional_id, const ProducerIdentity& producer,
+               const std::string& group) {
   const Broker& broker = ctx.broker();
   const bool is_of_group = kind == ConnectionFences::Kind::kOffsets;
   const std::optional<PartitionId> id = is_of_group
@@ -22,12 +22,9 @@ bool CloseIfLate(RequestContext& ctx, ConnectionFences::Kind kind,
   if (led == nullptr || ctx.connection().number == 0) return false;
   // One producer may send the offsets of several groups, each to its own partition.
   const std::string key = is_of_group ? transactional_id + '\0' + group : transactional_id;
-  if (broker.transactions().fences().Admit({kind, key, producer, led->leader_epoch,
-                                            ctx.connection().number, ConnectionNumbers().load()},
-                                           broker.clock().Now()))
-    return false;
-  ctx.CloseConnection("its request may belong to an earlier transaction of the producer");
-  return true;
+  return !broker.transactions().fences().Admit(
+      {kind, key, producer, led->leader_epoch, ctx.connection().number, ConnectionNumbers().load()},
+      broker.clock().Now());
 }
 
 }  // namespace gneiss::server

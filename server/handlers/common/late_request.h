@@ -9,10 +9,10 @@
 namespace gneiss::server {
 
 // For the requests of a transaction before KIP-890, once they are authorized. True if this one may
-// belong to an earlier transaction: its connection is then closed, and the handler has to return
-// without any effect. `group`: that of a TxnOffsetCommit.
-bool CloseIfLate(RequestContext& ctx, ConnectionFences::Kind kind,
-                 const std::string& transactional_id, const ProducerIdentity& producer,
-                 const std::string& group = {});
+// belong to an earlier transaction, and so has to get a retriable error without any effect.
+// `group`: that of a TxnOffsetCommit.
+bool MayBeLate(const RequestContext& ctx, ConnectionFences::Kind kind,
+               const std::string& transactional_id, const ProducerIdentity& producer,
+               const std::string& group = {});
 
 }  // namespace gneiss::server
