@@ -3,6 +3,7 @@
 
 import collections
 import itertools
+import shutil
 
 from confluent_kafka import Consumer, KafkaError, Message, Producer
 
@@ -79,6 +80,21 @@ class StandaloneTest(DefaultsCase):
         self.assertEqual(self.config(self.nodes[0], "orders", "max.message.bytes"), "12345")
         topics = self.call("Metadata", 9, Topics=None)["Topics"]
         self.assertEqual([one["Name"] for one in topics if not one["IsInternal"]], ["orders"])
+
+    def test_the_newer_topic_stays_unless_it_can_be_replaced(self) -> None:
+        self.send(KEYS)
+        self.delete_under_the_producer()
+        self.send(KEYS)
+        replace = ["undo", "orders", "--replace"]
+        error = backup.run(self.bootstrap, *replace, "--replication-factor=5", codes=(1,))
+        self.assertIn("replication factor", error)
+        (newer,) = self.call("Metadata", 12, Topics=[{"Name": "orders"}])["Topics"]
+        obstacle = self.folder / "bucket" / "topics" / f"orders.{newer['TopicId']}"
+        shutil.rmtree(obstacle, ignore_errors=True)
+        obstacle.touch()  # no object can be stored below a file
+        self.assertIn("The newer topic stays", backup.run(self.bootstrap, *replace, codes=(1,)))
+        self.send(KEYS)
+        self.assertEqual(self.read("orders"), self.acknowledged[KEYS:])
 
     def test_a_running_consumer_gets_its_backlog(self) -> None:
         consumer = Consumer(

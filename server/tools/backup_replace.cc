@@ -16,6 +16,8 @@
 namespace gneiss::tools {
 namespace {
 
+constexpr int kUploadAttemptsMax = 20;
+
 using Offsets = std::map<TopicPartition, std::int64_t>;
 
 Offsets OffsetsOfTopic(Cluster& cluster, const std::string& topic, std::int64_t time) {
@@ -70,18 +72,30 @@ std::string DeleteNewerTopic(Cluster& cluster, BackupCalls& calls, const std::st
   AlterConfig(cluster, ConfigKind::kTopic, name,
               {ConfigToSet(server::kRemoteBackupConfig, "true"),
                ConfigToSet("gneiss.remote.delete.delay.ms", "86400000"),  // it may be 0
-
                ConfigToSet(server::kRemoteReplacingConfig, id)});
   try {
-    // A broker that reports an upload has seen the configs.
-    const auto is_uploaded = [](const auto& one) {
+    const auto await_upload = [&](const auto& is_done) {
+      for (int attempt = 1;; ++attempt) {  // each uploads all that it can
+        const auto report = calls.OnAll(protocol::BackupAction::kUpload, {name});
+        const auto pending = std::ranges::find_if_not(report.partitions, is_done);
+        if (pending == report.partitions.end()) return;
+        if (attempt == kUploadAttemptsMax)
+          throw CommandFailed(
+              "The newer topic stays, since the bucket lacks records of partition " +
+              std::to_string(pending->partition) + ". See gneiss backup status.");
+        calls.Pause("Uploading the newer topic");
+      }
+    };
+    // A broker that reports a backup has seen the configs.
+    const auto has_backup = [](const auto& one) {
       return one.use != "none" && one.use != "unknown";
     };
-    while (!std::ranges::all_of(calls.OnAll(protocol::BackupAction::kUpload, {name}).partitions,
-                                is_uploaded))
-      calls.Pause("Uploading the newer topic");
+    await_upload(has_backup);
     while (HasOpenTransaction(cluster, name))
       calls.Pause("Waiting for transactions in the newer topic");
+    await_upload([&](const auto& one) {
+      return has_backup(one) && one.gaps.empty() && one.end_offset >= one.log_end_offset;
+    });
     std::cout << "Replacing the newer topic " << name << ", which the bucket keeps as " << id << "."
               << std::endl;
     DeleteTopics(cluster, {name});

@@ -117,11 +117,16 @@ void SetConfig(UndoPlan& plan, const std::string& name, const std::optional<std:
   if (value) plan.configs.push_back({name, *value});
 }
 
-void CreateUndoTopic(Cluster& cluster, const UndoPlan& plan, const std::string& target) {
+void CreateUndoTopic(Cluster& cluster, const UndoPlan& plan, const std::string& target,
+                     bool validate_only = false) {
   client::CreateTopics::Topic topic{target, static_cast<std::int32_t>(plan.partitions.size()),
                                     plan.replication_factor};
   for (const auto& [name, value] : plan.configs) topic.configs.push_back({name, value});
-  const auto created = cluster.Call(client::CreateTopics{{topic}, cluster.timeout_ms()}).front();
+  const auto created = cluster
+                           .Call(client::CreateTopics{.topics = {topic},
+                                                      .timeout_ms = cluster.timeout_ms(),
+                                                      .validate_only = validate_only})
+                           .front();
   Check(created.error_code, created.error_message);
 }
 
@@ -178,6 +183,27 @@ UndoPlan RestoreOffsets(Cluster& cluster, BackupCalls& calls, const UndoPlan& pl
   return restored;
 }
 
+std::string NameOfNewerCopy(const std::string& target, const std::string& id) {
+  return target.substr(0, 200) + "-newer-" + id.substr(0, 8);
+}
+
+// Returns the id of the newer topic.
+std::string ReplaceNewerTopic(Cluster& cluster, BackupCalls& calls, UndoPlan& plan,
+                              const std::string& target) {
+  CreateUndoTopic(cluster, plan, NameOfNewerCopy(target, "check"), /*validate_only=*/true);
+  std::string newer = DeleteNewerTopic(cluster, calls, target);
+  SetConfig(plan, kRemoteReplacingConfig, newer);
+  try {
+    CreateUndoTopic(cluster, plan, target);
+  } catch (const Failure& failure) {
+    throw CommandFailed(PlainText(failure) +
+                        "\nThe bucket keeps both topics for a day. Undo the older one by its id, "
+                        "and the newer one with: gneiss backup undo " +
+                        newer + " --as NAME");
+  }
+  return newer;
+}
+
 // They come back from the bucket as a topic of their own, which stays if anything fails.
 void AppendNewerRecords(Cluster& cluster, BackupCalls& calls, const std::string& id,
                         const std::string& target, std::set<std::string>& problems) {
@@ -185,10 +211,14 @@ void AppendNewerRecords(Cluster& cluster, BackupCalls& calls, const std::string&
   const auto known = calls.OnAny(BackupAction::kPlanUndoDeleted, {id}).deleted_topics;
   UndoPlan plan =
       FetchUndoPlan(calls, known.empty() ? id : known.back().id, BackupAction::kPlanUndoDeleted);
-  if (std::ranges::all_of(plan.partitions,
-                          [](const auto& one) { return one.end_offset <= 0 && one.gaps.empty(); }))
+  const std::string newer = NameOfNewerCopy(target, id);
+  for (const std::string& problem : plan.problems) problems.insert(newer + ": " + problem);
+  for (const auto& one : plan.partitions) {
+    AddUndoGaps(newer, one, problems);
+    if (!one.problem.empty()) problems.insert(newer + ": " + one.problem);
+  }
+  if (std::ranges::all_of(plan.partitions, [](const auto& one) { return one.end_offset <= 0; }))
     return;
-  const std::string newer = target.substr(0, 200) + "-newer-" + id.substr(0, 8);
   SetConfig(plan, "retention.ms", "-1");
   SetConfig(plan, "retention.bytes", "-1");
   SetConfig(plan, server::kRemoteBackupConfig, "false");
@@ -196,7 +226,6 @@ void AppendNewerRecords(Cluster& cluster, BackupCalls& calls, const std::string&
   if (auto state = UndoStateOf(cluster, newer); !ResumesUndo(state, plan))
     CreateUndoTopic(cluster, plan, newer);
   AwaitImport(calls, newer, plan.partitions.size(), problems);
-  for (const auto& one : plan.partitions) AddUndoGaps(newer, one, problems);
   try {
     const std::size_t count = AppendTopic(cluster, newer, target);
     std::cout << "Appended the records of the newer topic: " << count << ".\n";
@@ -239,10 +268,10 @@ int RunUndo(Cluster& cluster, BackupCalls& calls, const Options& options) {
       SetConfig(plan, server::kReplicationConfig, std::nullopt);
     AwaitRoomForUndo(cluster, plan, action);
     if (state) {
-      newer = DeleteNewerTopic(cluster, calls, target);
-      SetConfig(plan, kRemoteReplacingConfig, newer);
+      newer = ReplaceNewerTopic(cluster, calls, plan, target);
+    } else {
+      CreateUndoTopic(cluster, plan, target);
     }
-    CreateUndoTopic(cluster, plan, target);
   }
   const auto offsets =
       is_deleted ? RestoreOffsets(cluster, calls, plan, target, !resumes) : UndoPlan();

@@ -139,7 +139,12 @@ void GroupOffsets::BeginCommit(GroupEntry& group, const CommitRequest& request, 
     } else if (request.is_copied && request.caller.identity.member_id == kRewindMemberId) {
       unwritten = AdmitRewind(group.offsets, item.tp, offset);
     } else if (request.caller.generation >= 0 && IsUnread(group.name, item.tp, now)) {
-      unwritten = ErrorCode::kRebalanceInProgress;
+      // Each of these makes its kind of client rejoin or abort; another would be fatal.
+      unwritten = request.transaction ? ErrorCode::kIllegalGeneration
+                  : group.state->Summary().type == kConsumerGroupType &&
+                          request.member_epochs == ErrorCode::kNone
+                      ? request.stale_epoch
+                      : ErrorCode::kRebalanceInProgress;
     } else if (!AdmitOffset(group, item)) {
       unwritten = ErrorCode::kInvalidCommitOffsetSize;
     } else if (request.is_copied) {
