@@ -355,7 +355,8 @@ Status Joining::MapTopics(const MetadataImage& cluster) {
       const bool is_ours =
           made->partitions.size() == topic->partitions.size() &&
           std::ranges::all_of(made->partitions, [this](const PartitionImage& partition) {
-            return partition.replicas == std::vector<BrokerId>{self_};
+            // The controller may have begun to add replicas.
+            return partition.replicas.front() == self_ && SettledReplicas(partition) == 1;
           });
       if (!is_ours) {
         return CannotJoin("another client has created topic " + topic->name +

@@ -11,6 +11,7 @@
 #include "server/cluster/controller/min_isr_plan.h"
 #include "server/cluster/controller/replication/broker_plans.h"
 #include "server/cluster/controller/replication/controller_plans.h"
+#include "server/cluster/controller/replication/partition_plans.h"
 #include "server/cluster/controller/replication/replica_growth.h"
 #include "server/cluster/controller/retention_plan.h"
 #include "server/cluster/member/registration_request.h"
@@ -114,6 +115,17 @@ TEST_F(DefaultPlansTest, OnlyATopicWithoutAStatedFactorGrows) {
   EXPECT_EQ(MinIsrOf(Resolved("default"), PartitionOf("default")), 1) << "until it has caught up";
   EXPECT_EQ(PartitionOf("stated").replicas.size(), 2);
   EXPECT_TRUE(PlanReplicaGrowth(image(), context_).empty());
+}
+
+TEST_F(DefaultPlansTest, ACancelledGrowthDoesNotBeginAgain) {
+  Start(1);
+  Create("default");
+  Start(2);
+  protocol::AlterPartitionReassignmentsRequest cancel;
+  cancel.topics.push_back({"default", {{0, std::nullopt}}});
+  Replay(PlanAlterReassignments(image(), context_, cancel).records);
+  Tick();
+  EXPECT_EQ(PartitionOf("default").replicas, std::vector{BrokerId(1)});
 }
 
 TEST_F(DefaultPlansTest, TheHighestMinimumOfAnyFileAppliesUntilAnOperatorSetsOne) {

@@ -285,6 +285,10 @@ Plan<protocol::AlterPartitionReassignmentsResponse> PlanAlterReassignments(
     if (target && std::ssize(*target) < kDefaultReplicationFactor &&
         CheckSameReplicationFactor(change.current, target->size()))
       fixed.insert(topic.name);
+    // Otherwise a cancelled growth would begin again.
+    if (!target &&
+        change.target.replicas.size() < GrowthTargetOf(context.config, image, topic.name))
+      fixed.insert(topic.name);
     planner.Add(std::move(change));
     return refusal;
   };
