@@ -132,7 +132,10 @@ const UpstreamPositions* UpstreamOverlay::Find(const std::string& group, bool is
     wait_ = kUpstreamLookupWaitMax;
   } else if (upstream->second.is_denied) {
     // "No offset" would make a group that has some upstream skip its backlog.
-    if (ctx_.broker().groups().FetchAllOffsets(group, {}).offsets.empty())
+    const auto is_asked = [&fetched](const FetchedOffset& one) {
+      return fetched.offsets.empty() || one.tp.topic == fetched.offsets.front().tp.topic;
+    };
+    if (std::ranges::none_of(ctx_.broker().groups().FetchAllOffsets(group, {}).offsets, is_asked))
       fetched = {ErrorCode::kGroupAuthorizationFailed, {}};
     return nullptr;
   } else if (!upstream->second.positions.must_retry) {
