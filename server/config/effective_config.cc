@@ -254,13 +254,12 @@ class TopicValues {
     if (synonyms.empty()) return DefaultValue(*key, layers_).value_or("");
     return std::string(Trim(*synonyms.front().value));
   }
-  // Whether the topic or the broker has been given a value, under any of its names.
+  // Whether the topic or the broker has been given a value. A coarser setting does not count:
+  // log.flush.scheduler.interval.ms is in many files that do not mean to opt out of fsync.
   bool IsStated(std::string_view name) const {
-    const ConfigKey& key = *FindTopicKey(name);
-    const std::vector<ConfigSynonym> synonyms = TopicSynonyms(key, layers_, overrides_);
-    const std::optional<ConfigSynonym> first =
-        synonyms.empty() ? layers_.InsteadOf(key.broker_name) : synonyms.front();
-    return first && first->source != ConfigSource::kDefault;
+    const std::vector<ConfigSynonym> synonyms =
+        TopicSynonyms(*FindTopicKey(name), layers_, overrides_);
+    return !synonyms.empty() && synonyms.front().source != ConfigSource::kDefault;
   }
   bool HasDefaultMinIsr() const {
     return layers_.HasDefaultMinIsr() && !overrides_.contains(kMinIsrConfig);

@@ -213,5 +213,19 @@ TEST_F(EffectiveConfigTest, OnlyAConditionalTopicOfAnEarlierReleaseInheritsWhatR
   EXPECT_EQ(ResolveTopicConfig(broker_, image_, configs).retention_bytes, 5);
 }
 
+TEST(FsyncDefaultTest, OnlyAStatedFlushMessagesOrFlushMsOptsOut) {
+  const auto syncs = [](const ConfigMap& file, const ConfigMap& topic) {
+    BrokerConfig broker;
+    broker.static_values = file;
+    return ResolveTopicConfig(broker, MetadataImage(), topic).syncs_appends;
+  };
+  EXPECT_TRUE(syncs({}, {}));
+  EXPECT_TRUE(syncs({{"log.flush.scheduler.interval.ms", "2000"}}, {}));
+  EXPECT_FALSE(syncs({{"log.flush.interval.ms", "2000"}}, {}));
+  EXPECT_FALSE(syncs({{"log.flush.interval.messages", "9223372036854775807"}}, {}));
+  EXPECT_FALSE(syncs({}, {{"flush.ms", "2000"}}));
+  EXPECT_FALSE(syncs({}, {{"flush.messages", "10"}}));
+}
+
 }  // namespace
 }  // namespace gneiss::server
