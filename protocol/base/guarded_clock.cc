@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::int64_t kStepMinMs = 1000;  // the two clocks are not read at the same moment
 constexpr std::int64_t kLoggedStepMinMs = 60'000;
+constexpr TimestampMs kSetClockMinMs = 1'577'836'800'000;  // 2020
 constexpr std::size_t kGapsMax = 16;
 // Timers are often due after a shorter gap: a laptop has slept, or a broker was off for a week.
 constexpr std::int64_t kHeldGapMinMs = std::int64_t{14} * 86'400'000;
@@ -21,6 +22,12 @@ constexpr std::chrono::minutes kHoldTime{10};
 
 GuardedClock::GuardedClock(const Clock& source)
     : source_(source), last_wall_(source.WallMs()), last_monotonic_(source.SinceBoot()) {}
+
+TimestampMs GuardedClock::WallMs() const {
+  if (const TimestampMs now = source_.WallMs(); now >= kSetClockMinMs) return now;
+  const MutexLock lock(mutex_);
+  return Observe();
+}
 
 TimestampMs GuardedClock::GuardedMs(std::int64_t age_ms) const {
   const MutexLock lock(mutex_);
@@ -46,6 +53,7 @@ ClockState GuardedClock::Save() const {
 
 void GuardedClock::Restore(const ClockState& earlier) const {
   const MutexLock lock(mutex_);
+  if (Observe() < kSetClockMinMs && earlier.wall >= kSetClockMinMs) last_wall_ = earlier.wall;
   const TimestampMs now = Observe();
   for (const ClockGap& gap : earlier.gaps) AddGap({gap.begin, std::min(gap.end, now)});
   AddGap({earlier.wall, now});
@@ -56,7 +64,8 @@ TimestampMs GuardedClock::Observe() const {
   const auto elapsed =
       std::chrono::floor<std::chrono::milliseconds>(source_.SinceBoot() - last_monotonic_);
   last_monotonic_ += elapsed;
-  const TimestampMs now = source_.WallMs();
+  TimestampMs now = source_.WallMs();
+  if (now < kSetClockMinMs && last_wall_ >= kSetClockMinMs) now = last_wall_ + elapsed.count();
   const std::int64_t step = now - std::exchange(last_wall_, now) - elapsed.count();
   if (last_monotonic_ >= held_until_) held_ms_ = 0;
 

@@ -14,13 +14,15 @@ namespace gneiss {
 // between two runs, which look alike. A gap does not count towards the age of anything that is
 // older than it. Each second of monotonic time confirms one second of the newest gap, so ages grow
 // at most twice as fast as real time. A step back withdraws the gaps that it crosses.
+// While the system clock has not been set, as on a board without a battery, the wall clock goes on
+// from its last reading.
 // Threads: any.
 class GuardedClock final : public Clock {
  public:
   // `source` outlives it.
   explicit GuardedClock(const Clock& source);
 
-  TimestampMs WallMs() const override { return source_.WallMs(); }
+  TimestampMs WallMs() const override EXCLUDES(mutex_);
   TimePoint Now() const override { return source_.Now(); }
   TimePoint SinceBoot() const override { return source_.SinceBoot(); }
 

@@ -100,6 +100,21 @@ TEST_F(GuardedClockTest, ACorrectionWithdrawsTheGap) {
   }
 }
 
+TEST_F(GuardedClockTest, ABootIn1970NeitherStopsNorHastensExpiry) {
+  const TimestampMs before = wall_;
+  Run(6 * kDayMs);
+  const TimestampMs stopped = wall_;
+  RestartAfter(-wall_);
+  Run(kMinuteMs);
+  const TimestampMs meanwhile = clock_->WallMs();
+  EXPECT_EQ(meanwhile, stopped + kMinuteMs);
+  wall_ = stopped + 10 * kMinuteMs;
+  EXPECT_FALSE(IsOlder(before, 7 * kDayMs));
+  Run(kDayMs);
+  EXPECT_TRUE(IsOlder(before, 7 * kDayMs));
+  EXPECT_FALSE(IsOlder(meanwhile, 7 * kDayMs));
+}
+
 TEST_F(GuardedClockTest, DeadlinesWaitOnlyAfterALargeGap) {
   RestartAfter(7 * kDayMs);
   EXPECT_EQ(clock_->SettledMs(), wall_);
