@@ -14,6 +14,7 @@
 #include <gtest/gtest.h>
 
 #include "protocol/messages/incremental_alter_configs.h"
+#include "server/admin/metrics/anonymous_metrics.h"
 #include "server/admin/metrics/group_lag.h"
 #include "server/controller_server/controller_metrics.h"
 #include "server/net/dispatch/broker.h"
@@ -62,7 +63,8 @@ TEST_F(BrokerMetricsTest, TheManualKnowsEachMetricAndNoOther) {
   MetricFamilies of_controller;
   AddRaftMetrics({}, of_controller);
   AddControllerMetrics({}, MetadataImage(), of_controller);
-  const auto printed = NamesIn(Page() + of_controller.Text(), "# TYPE ([a-z0-9_]+) ");
+  const auto printed =
+      NamesIn(Page() + of_controller.Text() + WithoutNamedSeries(""), "# TYPE ([a-z0-9_]+) ");
   EXPECT_GT(printed.size(), 80u);
   EXPECT_THAT(described, ::testing::ContainerEq(printed));
 }
