@@ -20,7 +20,7 @@ LogConfig FaultConfigOf(int partition) {
   if (partition == 0) config.flush_messages = 1;
   if (partition == 1) config.flush_ms = 1;
   if (partition == 1) config.segment_bytes = 4000;
-  if (partition < 2) config.retention_ms = -1;  // the records' timestamps are those of 1970
+  config.retention_ms = partition < 2 ? -1 : 0;
   config.cleanup_compact = partition == kCleanedPartition;
   if (config.cleanup_compact) {
     config.cleanup_delete = false;
