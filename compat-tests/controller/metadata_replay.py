@@ -53,7 +53,8 @@ class Image:
             self._clear_elr(record["TopicName"])
         elif name == "ConfigRecord":
             key = record["ResourceType"], record["ResourceName"], record["Name"]
-            _set_or_remove(self.configs, key, record["Value"])
+            if not record["Name"].startswith("gneiss."):  # the hidden state of our controllers
+                _set_or_remove(self.configs, key, record["Value"])
         elif name == "FeatureLevelRecord":
             _set_or_remove(self.features, record["Name"], record["FeatureLevel"] or None)
         elif name == "ProducerIdsRecord":

@@ -34,13 +34,16 @@ TOPICS = {
     "due": {},
     "timers": delay_to("due"),
 }
-# The ways set these themselves.
+# The ways or the broker set these themselves.
 CONFIGS_OF_WAYS = {
+    "gneiss.auto.created",
     "gneiss.clone.at",
     "gneiss.clone.source",
     "gneiss.conditional.own.retention",
     "gneiss.remote.epoch",
+    "gneiss.remote.replacing",
     "gneiss.remote.source",
+    "gneiss.replication",
     "gneiss.upstream",
     "gneiss.upstream.source",
 }
