@@ -51,7 +51,8 @@ TEST(ArrivalTimesTest, AnArrivalUnderAClockThatWasAheadIsTakenBack) {
 
 TEST(ArrivalTimesTest, TruncationAndRetentionKeepTheRunsOfTheRemainingRecords) {
   ArrivalTimes times;
-  for (int i = 1; i <= 3; ++i) times.Add(Offset(10 * i), {kStart + i * kDayMs, kStart}, 2 * kStart);
+  for (int i = 1; i <= 3; ++i)
+    times.Add(Offset(10L * i), {kStart + i * kDayMs, kStart}, 2 * kStart);
   times.TruncateFrom(Offset(15));
   EXPECT_EQ(times.end(), Offset(15));
   EXPECT_EQ(times.Of(Offset(14), Offset(15)).time, kStart + 2 * kDayMs);

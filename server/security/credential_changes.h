@@ -16,11 +16,11 @@ inline constexpr TimestampMs kNeverExpires = std::numeric_limits<TimestampMs>::m
 class CredentialChanges {
  public:
   // REQUIRES: the change is visible to other threads.
-  static void Note() { count_.fetch_add(1, std::memory_order_release); }
-  static std::uint64_t count() { return count_.load(std::memory_order_acquire); }
+  static void Note() { changes.fetch_add(1, std::memory_order_release); }
+  static std::uint64_t count() { return changes.load(std::memory_order_acquire); }
 
  private:
-  static inline std::atomic<std::uint64_t> count_ = 0;
+  static inline std::atomic<std::uint64_t> changes = 0;
 };
 
 }  // namespace gneiss::server
