@@ -89,6 +89,14 @@ class RevocationTest(SecurityCase):
         self.change_carol(admin, Upsertions=[{"Name": "carol", **new}])
         self.assert_closes(carol)
 
+    def test_a_client_that_revokes_its_own_credential_gets_the_response(self) -> None:
+        self.set_users("admin", "dave")
+        self.start({}, flags=[CAROL])
+        carol, dave = self.carol(), self.plain("dave")
+        self.delete_carol(carol)
+        self.assertEqual(self.alter(dave, PLAIN_USERS, f'{PLAIN} user_admin="admin-secret";'), 0)
+        self.assert_closes(carol, dave)
+
     def test_a_delegation_token_is_removed_or_expires(self) -> None:
         self.start(TOKENS)
         admin = self.plain("admin")

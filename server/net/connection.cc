@@ -42,6 +42,12 @@ bool IsBrokerClientId(std::string_view id) {
   return id.starts_with("broker-") || id.starts_with("Persister-client-");
 }
 
+// Such a request may revoke its own sender, who still has to learn whether the change was made.
+bool MayRevokeCredentials(ApiKey key) {
+  return key == ApiKey::kAlterUserScramCredentials || key == ApiKey::kExpireDelegationToken ||
+         key == ApiKey::kAlterConfigs || key == ApiKey::kIncrementalAlterConfigs;
+}
+
 constexpr std::chrono::milliseconds kTooEarlyPause{50};
 
 }  // namespace
@@ -138,6 +144,8 @@ void Connection::CloseForMemory() {
 
 void Connection::CloseIfRevoked() {
   if (login_ == nullptr || closed_) return;
+  // No other request starts before that one has its response.
+  if (!in_flight_.empty() && MayRevokeCredentials(in_flight_.front()->api_key())) return;
   const Status valid = login_->Check(services_.clock.WallMs());
   if (valid) return;
   services_.complaints.Closing(peer_, info_.listener, valid.error().detail);
@@ -317,7 +325,8 @@ void Connection::Finish(Request& request, Status served, wire::Writer& out) {
   }
   if (sasl_ != nullptr && request.api_key() == ApiKey::kSaslAuthenticate)
     login_->Watch(sasl_->proof());
-  CloseIfRevoked();  // the request may have waited
+  const bool may_revoke = MayRevokeCredentials(request.api_key());
+  if (!may_revoke) CloseIfRevoked();  // the request may have waited
   if (closed_) return;
   if (request.pause().count() > 0) HoldRequests(request.pause());
   if (served && !request.close_reason() && !request.suppressed()) {
@@ -344,7 +353,8 @@ void Connection::Finish(Request& request, Status served, wire::Writer& out) {
     }
   }
   if (sasl_ != nullptr) LimitFrames();
-  if (request.api_key() != ApiKey::kProduce || !TryWriteAll()) output_.Notify();
+  const bool writes_now = may_revoke || request.api_key() == ApiKey::kProduce;
+  if (!writes_now || !TryWriteAll()) output_.Notify();
   turn_.Notify();
 }
 
