@@ -125,7 +125,7 @@ class OurBrokersTest(OperationsCase):
         self.cluster.ask("ElectLeaders", 2, ElectionType=UNCLEAN, TopicPartitions=None)
         self.assert_has(topic, VALUES)
 
-    def test_a_retention_with_a_unit_that_is_set_at_the_controller_is_ignored(self) -> None:
+    def test_a_retention_with_a_unit_that_is_set_at_the_controller_deletes_nothing(self) -> None:
         broker = self.cluster.brokers[1]
         topic = self.topic_on([broker])
         self.write_to(topic, *VALUES)
@@ -140,7 +140,7 @@ class OurBrokersTest(OperationsCase):
         (described,) = self.cluster.ask("DescribeConfigs", 4, broker.id, Resources=[asked])[
             "Results"
         ]
-        self.assertEqual(described["Configs"][0]["Value"], "604800000")
+        self.assertEqual(described["Configs"][0]["Value"], "-1")
         self.assert_has(topic, VALUES)
 
     def test_a_partition_under_min_isr_does_not_hold_back_the_markers_of_others(self) -> None:

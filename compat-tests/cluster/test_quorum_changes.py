@@ -374,6 +374,8 @@ class ShrinkTest(ChangeCase):
         voters = f"--set=controller.quorum.voters=1@{first.place.controller.relay}"
         first.start(voters)
         self.start(voters, "--set=process.roles=broker", "--set=min.insync.replicas=3")
+        default = "--entity-type=brokers", "--entity-default"
+        gneiss("configs", server, *default, "--alter", "--add-config=min.insync.replicas=1")
         self.await_log(second, "min.insync.replicas=3 in this node's settings has no effect")
 
         gneiss("cluster", "unregister", server, "--id=2")

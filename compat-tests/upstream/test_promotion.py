@@ -5,6 +5,9 @@ import itertools
 from collections.abc import Callable
 from typing import Any
 
+from confluent_kafka.admin import AclBindingFilter
+
+from brokers import USER
 from endpoint import LATEST, TOPIC, Endpoint, send
 from harness import replicas, share
 from harness.case import DEADLINE_SECONDS
@@ -209,6 +212,9 @@ class PromotionTest(SecuredCase):
         local.alter(self.topic, MODE, "promote")
         self.await_advice(local, "upstream may hide groups")
         self.grant(self.upstream, "DESCRIBE", kind="GROUP", name="*")
+        # Later tests share the upstream.
+        acl = AclBindingFilter("GROUP", "*", "LITERAL", f"User:{USER}", "*", "DESCRIBE", "ALLOW")
+        self.addCleanup(lambda: self.upstream.admin.delete_acls([acl])[acl].result())
         self.await_mode(local, "none")
         self.assertEqual(local.committed(group, self.topic), 2)
 
