@@ -181,9 +181,11 @@ final class Node {
       setStandalone(settings);
     else
       setQuorum(settings);
-    if (!job.isStandalone()) // Kafka's defaults, where ours differ
-      for (String key : List.of("default.replication.factor", "min.insync.replicas"))
-        settings.putIfAbsent(key, "1");
+    if (!job.isStandalone()) { // Kafka's defaults, where ours differ
+      settings.putIfAbsent("min.insync.replicas", "1");
+      if (isController) // a broker's own would overrule it
+        settings.putIfAbsent("default.replication.factor", "1");
+    }
     if (isController || job.isStandalone())
       for (Object user : Hollow.<List<?>>field(formatter(), "scramArguments"))
         command.add("--add_scram=" + user);
@@ -280,10 +282,12 @@ final class Node {
     List<Endpoint> listeners = CollectionConverters.asJava(config.listeners());
     Set<String> names = new TreeSet<>(config.controllerListenerNames());
     listeners.forEach(listener -> names.add(listener.listener()));
-    settings.put("gneiss.open.listeners", String.join(",", names));
+    boolean hasAuthorizer = !settings.getOrDefault("authorizer.class.name", "").isEmpty();
+    if (hasAuthorizer || listeners.stream().anyMatch(each -> each.securityProtocol() != SecurityProtocol.PLAINTEXT))
+      settings.put("gneiss.open.listeners", String.join(",", names));
     if (listeners.stream().noneMatch(each -> each.securityProtocol() == SecurityProtocol.SSL))
       settings.remove("ssl.client.auth");
-    if (settings.getOrDefault("authorizer.class.name", "").isEmpty())
+    if (!hasAuthorizer)
       settings.keySet().removeAll(List.of("super.users", "allow.everyone.if.no.acl.found"));
   }
 
