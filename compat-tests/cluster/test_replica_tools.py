@@ -12,6 +12,8 @@ from harness.seeds import random_bytes
 
 
 class NativeToolsTest(ClusterCase):
+    code_of_a_missed_target = 1
+
     @classmethod
     def new_runner(cls) -> tools.NativeRunner | tools.ToolRunner:
         return tools.NativeRunner(os.environ["COMPAT_BUILD_DIR"] + "/bin/gneiss-tools")
@@ -96,7 +98,10 @@ class NativeToolsTest(ClusterCase):
         configs = f"configs --describe --topic {topic}"
         self.await_output(configs, "leader.replication.throttled.replicas=0:1 ")
         self.await_output(configs, "follower.replication.throttled.replicas=0:2 ")
-        self.await_output(move + "--verify", "but replica set is 1 rather than 2.")
+        self.await_output("reassign-partitions --list", "No partition reassignments found.")
+        self.await_partitions(topic, lambda found: found[0]["ReplicaNodes"] == [1])
+        verified = self.tool(move + "--verify", expect=self.code_of_a_missed_target)
+        self.assertIn("but replica set is 1 rather than 2.", verified)
         self.wait_until(lambda: "throttled" not in self.tool(configs), "no throttle")
 
     def test_the_replication_factor_can_be_protected(self) -> None:
@@ -134,6 +139,8 @@ class NativeToolsTest(ClusterCase):
 
 
 class KafkaToolsTest(NativeToolsTest):
+    code_of_a_missed_target = 0
+
     @classmethod
     def new_runner(cls) -> tools.NativeRunner | tools.ToolRunner:
         return tools.ToolRunner()

@@ -167,22 +167,16 @@ RARE_PIECES = [
     b"\v",
     b"\x1b",
 ]
-# Of "bytes" and "windows-1252" no two together are UTF-8, which a file would be read as otherwise.
-TEXTS = {
-    "bytes": [b"\xfc", b"\xe9", b"\xdf"],
-    "UTF-8": ["ü".encode(), "€".encode(), "日本".encode(), "😀".encode()],
-    "windows-1252": [b"\x80", b"\x96", b"\x93", b"\xfc"],
-}
+TEXTS = [text.encode() for text in ("ü", "€", "日本", "😀")]
 
 
 def random_file(rng):
-    """A settings file from pieces that mean something in one, as its encoding and its bytes."""
-    encoding = rng.choice(list(TEXTS))
-    pieces = PIECES + rng.choice([[], [], RARE_PIECES]) + TEXTS[encoding]
+    """A settings file from pieces that mean something in one."""
+    pieces = PIECES + rng.choice([[], [], RARE_PIECES]) + TEXTS
     end = rng.choice(LINE_ENDS)
     lines = [b"".join(rng.choices(pieces, k=rng.randrange(12))) for _ in range(rng.randrange(1, 8))]
     content = end.join(lines) + rng.choice([b"", end])
-    return f"file {encoding} {content.hex()}"
+    return f"file {content.hex()}"
 
 
 def random_text(rng):

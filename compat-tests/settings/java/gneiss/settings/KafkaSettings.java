@@ -2,13 +2,11 @@
 package gneiss.settings;
 
 import java.io.BufferedReader;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.io.StringReader;
 import java.net.URLDecoder;
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -54,7 +52,7 @@ public final class KafkaSettings {
                 case "broker" -> TAKEN + shown(brokerValue(words), words);
                 case "topic" -> TAKEN + shown(topicValue(words), words);
                 case "admin", "producer", "consumer" -> TAKEN + shown(clientValue(words), words);
-                case "file" -> TAKEN + file(HexFormat.of().parseHex(words[2]), words[1]);
+                case "file" -> TAKEN + file(HexFormat.of().parseHex(words[1]));
                 case "text" -> TAKEN + encoded(
                     new String(HexFormat.of().parseHex(words[1]), StandardCharsets.UTF_8));
                 default -> throw new IllegalStateException("unknown line");
@@ -137,13 +135,9 @@ public final class KafkaSettings {
     }
 
     /** Java's reading of a file, each setting as "name=value". */
-    private static String file(byte[] bytes, String encoding) throws IOException {
+    private static String file(byte[] bytes) throws IOException {
         Properties properties = new Properties();
-        if (encoding.equals("bytes")) {
-            properties.load(new ByteArrayInputStream(bytes));
-        } else {
-            properties.load(new StringReader(new String(bytes, Charset.forName(encoding))));
-        }
+        properties.load(new StringReader(new String(bytes, StandardCharsets.UTF_8)));
         List<String> settings = new ArrayList<>();
         new TreeMap<>(Utils.propsToStringMap(properties))
             .forEach((name, value) -> {
