@@ -201,6 +201,11 @@ class PromotionTest(SecuredCase):
         self.promote(local)
         self.assertEqual(self.share_start(local.call, group), 10)
 
+    def hide_groups_again(self) -> None:
+        """Later tests share the upstream."""
+        acl = AclBindingFilter("GROUP", "*", "LITERAL", f"User:{USER}", "*", "DESCRIBE", "ALLOW")
+        self.upstream.admin.delete_acls([acl])[acl].result(DEADLINE_SECONDS)
+
     def test_it_waits_while_upstream_may_hide_groups(self) -> None:
         self.create_upstream()
         self.upstream.write(self.topic, [b"value"] * 3)
@@ -212,9 +217,7 @@ class PromotionTest(SecuredCase):
         local.alter(self.topic, MODE, "promote")
         self.await_advice(local, "upstream may hide groups")
         self.grant(self.upstream, "DESCRIBE", kind="GROUP", name="*")
-        # Later tests share the upstream.
-        acl = AclBindingFilter("GROUP", "*", "LITERAL", f"User:{USER}", "*", "DESCRIBE", "ALLOW")
-        self.addCleanup(lambda: self.upstream.admin.delete_acls([acl])[acl].result())
+        self.addCleanup(self.hide_groups_again)
         self.await_mode(local, "none")
         self.assertEqual(local.committed(group, self.topic), 2)
 

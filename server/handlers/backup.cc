@@ -12,6 +12,7 @@ namespace gneiss::server {
 namespace {
 
 using protocol::BackupAction;
+using protocol::ErrorCode;
 
 bool IsOfDeletion(BackupAction action) {
   return action == BackupAction::kPrepareDeletion || action == BackupAction::kCancelDeletion;
@@ -28,7 +29,7 @@ protocol::BackupResponse WhatMayBeSeen(const Access& access, bool is_for_all_top
   if (!response.configs.empty()) {  // the plan of an undo
     const std::string& source = response.partitions.at(0).topic;
     if (!access.MayTopic(kRead, source) || !access.MayTopic(kDescribeConfigs, source))
-      return BackupError(protocol::ErrorCode::kTopicAuthorizationFailed, "Authorization failed.");
+      return BackupError(ErrorCode::kTopicAuthorizationFailed, "Authorization failed.");
   }
   const auto is_hidden = [&](const std::string& topic) {
     return !access.AllowsTopic(kDescribe, topic);
@@ -53,15 +54,15 @@ boost::asio::awaitable<BackupHandler::Response> BackupHandler::Handle(RequestCon
   const bool is_broker = (action == BackupAction::kUpload || IsOfDeletion(action)) &&
                          access.AllowsCluster(AclOperation::kClusterAction);
   if (!is_broker && !access.MayCluster(OperationOf(action)))
-    co_return BackupError(protocol::ErrorCode::kClusterAuthorizationFailed, "Authorization failed.");
+    co_return BackupError(ErrorCode::kClusterAuthorizationFailed, "Authorization failed.");
   BackupService* const service = ctx.broker().backup();
   if (service == nullptr)
-    co_return BackupError(protocol::ErrorCode::kInvalidConfig,
+    co_return BackupError(ErrorCode::kInvalidConfig,
                           "Backups need remote.log.storage.system.enable=true.");
   if (ctx.LeaveLoop()) co_return Response();
   if (action == BackupAction::kRestoreOffsets && !request.topics.empty()) {
     if (!access.MayTopic(AclOperation::kRead, request.topics.front()))
-      co_return BackupError(protocol::ErrorCode::kTopicAuthorizationFailed, "Authorization failed.");
+      co_return BackupError(ErrorCode::kTopicAuthorizationFailed, "Authorization failed.");
     std::erase_if(request.groups,
                   [&](const auto& one) { return !access.MayGroup(AclOperation::kRead, one); });
   }
