@@ -16,6 +16,14 @@ IGNORED = ("NoOpRecord", "BeginTransactionRecord", "EndTransactionRecord")
 ELR_FIELDS = ("EligibleLeaderReplicas", "LastKnownElr")
 UNCHANGED = {"Leader": -2, "LeaderRecoveryState": -1}  # other fields are null
 
+# The configs in which our controllers keep state that Kafka's do not have.
+CONTROLLER_STATE = (
+    "gneiss.internal.min.isr.checked",
+    "gneiss.kept.",
+    "gneiss.min.insync.replicas.source",
+    "gneiss.replication",
+)
+
 
 class Image:
     def __init__(self) -> None:
@@ -53,7 +61,7 @@ class Image:
             self._clear_elr(record["TopicName"])
         elif name == "ConfigRecord":
             key = record["ResourceType"], record["ResourceName"], record["Name"]
-            if not record["Name"].startswith("gneiss."):  # the hidden state of our controllers
+            if not record["Name"].startswith(CONTROLLER_STATE):
                 _set_or_remove(self.configs, key, record["Value"])
         elif name == "FeatureLevelRecord":
             _set_or_remove(self.features, record["Name"], record["FeatureLevel"] or None)

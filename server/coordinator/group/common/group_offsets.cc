@@ -37,6 +37,14 @@ bool AdmitOffset(const GroupEntry& group, const CommitItem& item) {
                     group.name);
 }
 
+// Each of these makes its kind of client rejoin or abort; another would be fatal.
+ErrorCode RejoinOrAbortError(const GroupEntry& group, const CommitRequest& request) {
+  if (request.transaction) return ErrorCode::kIllegalGeneration;
+  const bool has_epochs = group.state->Summary().type == kConsumerGroupType &&
+                          request.member_epochs == ErrorCode::kNone;
+  return has_epochs ? request.stale_epoch : ErrorCode::kRebalanceInProgress;
+}
+
 }  // namespace
 
 // A commit on its way to the log.
@@ -139,12 +147,7 @@ void GroupOffsets::BeginCommit(GroupEntry& group, const CommitRequest& request, 
     } else if (request.is_copied && request.caller.identity.member_id == kRewindMemberId) {
       unwritten = AdmitRewind(group.offsets, item.tp, offset);
     } else if (request.caller.generation >= 0 && IsUnread(group.name, item.tp, now)) {
-      // Each of these makes its kind of client rejoin or abort; another would be fatal.
-      unwritten = request.transaction ? ErrorCode::kIllegalGeneration
-                  : group.state->Summary().type == kConsumerGroupType &&
-                          request.member_epochs == ErrorCode::kNone
-                      ? request.stale_epoch
-                      : ErrorCode::kRebalanceInProgress;
+      unwritten = RejoinOrAbortError(group, request);
     } else if (!AdmitOffset(group, item)) {
       unwritten = ErrorCode::kInvalidCommitOffsetSize;
     } else if (request.is_copied) {
