@@ -22,6 +22,12 @@ std::string Describe(const records::BatchHeader& header, const records::RecordVi
 
 }  // namespace
 
+// The engine reads the clock until it is closed.
+CleanerFixture::~CleanerFixture() {
+  pool_.reset();
+  Close();
+}
+
 CleanerFixture::CleanerFixture() {
   engine_options_.clock = &clock_;
   engine_options_.cleaner.enabled = false;

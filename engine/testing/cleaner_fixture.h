@@ -21,6 +21,7 @@ using KeyValue = std::pair<std::string, std::optional<std::string>>;
 class CleanerFixture : public LogFixture {
  protected:
   CleanerFixture();
+  ~CleanerFixture() override;
 
   // Appends a batch of these records with the clock's time; returns its base offset.
   Offset Put(const std::vector<KeyValue>& records, records::BatchOptions options = {});

@@ -133,8 +133,10 @@ TEST_F(ReplicaPlansTest, GrowthEvensOutTheLoadAndCopiesLittleElse) {
     Reset(seed);
     const int racks = seed % 2 == 0 ? 1 : 3;
     AddBrokers(6, racks);
-    for (int topic = 0; topic < 20; ++topic)
-      AddTopic(std::to_string(topic), Between(1, 24), 3, kGiB >> Between(0, 8));
+    for (int topic = 0; topic < 20; ++topic) {
+      const int partitions = Between(1, 24);
+      AddTopic(std::to_string(topic), partitions, 3, kGiB >> Between(0, 8));
+    }
     AddBrokers(3, racks);
     const Load copied = Apply(PlanBalance(state_));
     const Load added = On({6, 7, 8});

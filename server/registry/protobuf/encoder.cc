@@ -171,8 +171,8 @@ class Encoder {
       if (!json.is_object()) return Refuse("expected an object");
       const std::vector<Field>& entry = field.type.message->fields;
       for (const auto& [key, value] : json.members()) {
-        bytes +=
-            Tagged(field.number, Single(entry[0], Json::String(key)) + Single(entry[1], value));
+        const std::string of_key = Single(entry[0], Json::String(key));  // its error comes first
+        bytes += Tagged(field.number, of_key + Single(entry[1], value));
       }
       return bytes;
     }

@@ -53,7 +53,8 @@ void UseFetched(const client::Fetch::Fetched& fetched) {
 void UseMetadata(const protocol::MetadataResponse& response) {
   const HostPort source{"bootstrap", 1};
   UpstreamBrokers brokers({source}, "local");
-  CHECK_NE(brokers.Update(source, response).has_value(), brokers.ids().empty());
+  const bool is_updated = brokers.Update(source, response).has_value();
+  CHECK_NE(is_updated, brokers.ids().empty());
   for (const client::TopicPtr& topic : client::ReadTopics(response)) {
     CHECK_NE(topic->leaders.empty(), topic->error == protocol::ErrorCode::kNone);
   }
