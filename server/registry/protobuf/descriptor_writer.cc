@@ -5,6 +5,7 @@
 #include <set>
 
 #include "server/registry/protobuf/descriptor_options.h"
+#include "server/registry/protobuf/protobuf_releases.h"
 
 namespace gneiss::registry::protobuf {
 namespace {
@@ -120,7 +121,7 @@ void WriteService(const Service& service, pb::ServiceDescriptorProto& proto) {
 }  // namespace
 
 std::string SerializeDescriptor(const FileSet& files) {
-  const pb::LogSilencer silencer;
+  const LogSilencer silencer;
   const ProtoFile& file = files.last();
   pb::FileDescriptorProto proto;
   proto.set_name("default");
