@@ -14,6 +14,8 @@ from collections.abc import Mapping
 Rows = dict[str, set[str]]
 
 ROCKSDB_VERSION = re.compile(r"\b(ROCKSDB_(MAJOR|MINOR|VERSION_\w+)|GNEISS_ROCKSDB_SINCE)\b")
+# Their timed waits follow the system clock in some builds of libstdc++.
+SYSTEM_CLOCK_WAIT = re.compile(r"^[^/]*\bstd::(condition_variable|\w*timed_mutex)")
 ROCKSDB_RELEASES = "engine/rocks/rocksdb_releases."
 
 # The house from roof to cellar: what the code of a folder may include. All of that has its row
@@ -377,6 +379,8 @@ def check(root: pathlib.Path, folders: Mapping[str, str]) -> list[str]:
                     bad.append(f"{here}:{number}: {match.group(1)}: {why}")
                 if ROCKSDB_VERSION.search(line) and not here.startswith(ROCKSDB_RELEASES):
                     bad.append(f"{here}:{number}: only {ROCKSDB_RELEASES}h knows RocksDB's version")
+                if SYSTEM_CLOCK_WAIT.search(line) and not is_for_tests(here):
+                    bad.append(f"{here}:{number}: use CondVar, which follows the monotonic clock")
     return bad
 
 

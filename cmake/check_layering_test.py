@@ -60,6 +60,12 @@ class CheckLayering(unittest.TestCase):
             self.problems({"engine/format/a.cc": "rocksdb/db.h"}),
         )
 
+    def test_waits_that_may_follow_the_system_clock_are_refused(self) -> None:
+        for name in ("condition_variable_any", "shared_timed_mutex"):
+            text = f'engine/api/b.h"\nstd::{name} a; // "'
+            self.assertIn("a.cc:2: use CondVar", self.problems({"engine/api/a.cc": text})[0])
+            self.assertEqual([], self.problems({"engine/api/a_test.cc": text}))
+
     def test_tests_see_their_whole_tree_and_nobody_sees_them(self):
         self.assertEqual([], self.problems({"engine/format/a_test.cc": "engine/store/b.h"}))
         self.assertEqual([], self.problems({"engine/testing/a.cc": "rocksdb/db.h"}))

@@ -11,7 +11,7 @@ gneiss_library(gneiss_base
 gneiss_test(base_test
   SOURCES base/base64_test.cc base/crc32c_test.cc base/process_memory_test.cc base/text_test.cc
           base/backoff_test.cc base/guarded_clock_test.cc base/utf8_test.cc base/worker_test.cc
-          base/json_string_test.cc base/utc_text_test.cc
+          base/json_string_test.cc base/mutex_test.cc base/utc_text_test.cc
   DEPS gneiss_base)
 
 # What stands around the messages: frames, headers, the numbers of APIs and errors.

@@ -21,8 +21,8 @@
 #include <cstddef>
 #include <cstdlib>
 #include <functional>
-#include <mutex>
 #include <new>
+#include <semaphore>
 #include <string_view>
 
 #include "engine/rocks/rocksdb_releases.h"
@@ -42,7 +42,11 @@ constexpr std::size_t kSetBytes =
 constexpr std::size_t kSets = 16;
 
 alignas(kCacheLine) std::array<std::byte, kSets * kSetBytes> sets;
-std::array<std::timed_mutex, sets.size() / kCacheLine> locks;  // for each of theirs
+// For each of theirs. Unlike std::timed_mutex, these wait by the monotonic clock.
+struct TimedLock {
+  std::binary_semaphore is_free{1};
+};
+std::array<TimedLock, sets.size() / kCacheLine> locks;
 // The holder may hang on another disk. The lock only saves opening the same file twice.
 constexpr std::chrono::seconds kLockWaitMax{2};
 thread_local bool holds_lock = false;
@@ -56,9 +60,9 @@ bool IsShared(const void* lock) {
   return !before(lock, sets.data()) && before(lock, sets.data() + sets.size());
 }
 
-std::timed_mutex& LockFor(const void* shared) {
+std::binary_semaphore& LockFor(const void* shared) {
   const auto at = static_cast<std::size_t>(static_cast<const std::byte*>(shared) - sets.data());
-  return locks[at / kCacheLine];
+  return locks[at / kCacheLine].is_free;
 }
 
 // Others may ask for as many bytes. To find out the name of one takes a fifth of a millisecond.
@@ -148,7 +152,7 @@ void gneiss_mutex_lock(void* mutex) {
     return Original<void(void*)>("_ZN7rocksdb4port5Mutex4LockEv");
   }();
   if (IsShared(mutex)) {
-    holds_lock = LockFor(mutex).try_lock_for(kLockWaitMax);
+    holds_lock = LockFor(mutex).try_acquire_for(kLockWaitMax);
   } else {
     original(mutex);
   }
@@ -157,7 +161,7 @@ void gneiss_mutex_lock(void* mutex) {
 void gneiss_mutex_unlock(void* mutex) {
   static const auto original = Original<void(void*)>("_ZN7rocksdb4port5Mutex6UnlockEv");
   if (IsShared(mutex)) {
-    if (holds_lock) LockFor(mutex).unlock();
+    if (holds_lock) LockFor(mutex).release();
   } else {
     original(mutex);
   }

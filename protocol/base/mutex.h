@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <pthread.h>
+
+#include <algorithm>
 #include <chrono>
-#include <condition_variable>
+#include <ctime>
 #include <mutex>
 
 // Clang's thread-safety analysis: a member says GUARDED_BY(mutex_), a function REQUIRES(mutex_) or
@@ -50,25 +53,38 @@ class SCOPED_CAPABILITY MutexLock {
 };
 
 // A condition variable for Mutex. Wait in a loop on the condition: wake-ups may be spurious.
+// Timeouts follow the monotonic clock. Those of std::condition_variable and std::timed_mutex follow
+// the system clock if libstdc++ was built for an old glibc, as conda-forge's is.
 class CondVar {
  public:
+  CondVar() {
+    pthread_condattr_t attributes;
+    ::pthread_condattr_init(&attributes);
+    ::pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
+    ::pthread_cond_init(&condition_, &attributes);
+    ::pthread_condattr_destroy(&attributes);
+  }
+  ~CondVar() { ::pthread_cond_destroy(&condition_); }
+  CondVar(const CondVar&) = delete;
+  CondVar& operator=(const CondVar&) = delete;
+
   void Wait(Mutex& mutex) REQUIRES(mutex) {
-    std::unique_lock<std::mutex> lock(mutex.mutex_, std::adopt_lock);
-    condition_.wait(lock);
-    lock.release();
+    ::pthread_cond_wait(&condition_, mutex.mutex_.native_handle());
   }
   // False when the time ran out first.
   bool WaitFor(Mutex& mutex, std::chrono::nanoseconds timeout) REQUIRES(mutex) {
-    std::unique_lock<std::mutex> lock(mutex.mutex_, std::adopt_lock);
-    const bool in_time = condition_.wait_for(lock, timeout) == std::cv_status::no_timeout;
-    lock.release();
-    return in_time;
+    using std::chrono::nanoseconds;
+    constexpr nanoseconds kLongest = nanoseconds::max() / 2;  // the sum cannot overflow
+    const nanoseconds end = std::chrono::steady_clock::now().time_since_epoch() +
+                            std::clamp(timeout, nanoseconds::zero(), kLongest);
+    const timespec deadline{end.count() / std::nano::den, end.count() % std::nano::den};
+    return ::pthread_cond_timedwait(&condition_, mutex.mutex_.native_handle(), &deadline) == 0;
   }
-  void NotifyOne() { condition_.notify_one(); }
-  void NotifyAll() { condition_.notify_all(); }
+  void NotifyOne() { ::pthread_cond_signal(&condition_); }
+  void NotifyAll() { ::pthread_cond_broadcast(&condition_); }
 
  private:
-  std::condition_variable condition_;
+  pthread_cond_t condition_;
 };
 
 }  // namespace gneiss
