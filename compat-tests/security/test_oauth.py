@@ -156,7 +156,7 @@ class OAuthTest(SecurityCase):
         plain, secure = self.serve_keys("http"), self.serve_keys("https")
         with self.assertRaisesRegex(RuntimeError, "from https to http"):
             self.start_with_url(f"{secure}/to/{plain}")
-        with self.assertRaisesRegex(RuntimeError, "too many redirects"):
+        with self.assertRaisesRegex(RuntimeError, "redirects followed"):
             self.start_with_url(f"{plain}/loop")
 
     def test_a_client_cannot_name_the_url_of_the_keys(self) -> None:

@@ -6,7 +6,7 @@ import ssl
 import threading
 import time
 
-from harness.certificates import TokenIssuer
+from harness.certificates import Authority, TokenIssuer
 from harness.token_server import TokenServer
 from security_case import SecurityCase, properties
 from test_oauth import OAUTH, URL
@@ -22,11 +22,16 @@ class TokenEndpointTest(SecurityCase):
         token = issuer.token(sub="eve", iat=time.time(), exp=time.time() + 600)
         self.granted = 200, json.dumps({"access_token": token, "expires_in": 600})
 
-    def serve(self, *responses: tuple[int, str], scheme: str = "http") -> None:
+    def serve(
+        self, *responses: tuple[int, str], scheme: str = "http", is_mutual: bool = False
+    ) -> None:
         self.endpoint = self.enterContext(TokenServer(*responses))
         if scheme == "https":
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             context.load_cert_chain(self.key_store)
+            if is_mutual:
+                context.verify_mode = ssl.CERT_REQUIRED
+                context.load_verify_locations(self.authority.certificate)
             self.endpoint.socket = context.wrap_socket(self.endpoint.socket, server_side=True)
         threading.Thread(target=self.endpoint.serve_forever, args=(0.01,)).start()
         self.addCleanup(self.endpoint.shutdown)
@@ -82,5 +87,26 @@ class TokenEndpointTest(SecurityCase):
     def test_https_needs_a_trusted_certificate(self) -> None:
         self.serve(self.granted, scheme="https")
         self.settings["sasl.login.retry.backoff.max.ms"] = "0"
-        self.assertIn("certificate verify failed", self.produce(expect=1))
+        self.assertIn("SSL certificate", self.produce(expect=1))
         self.produce(f'{CLIENT} ssl.truststore.location="{self.authority.certificate}"')
+
+    def test_https_uses_the_modules_tls_settings_and_no_others(self) -> None:
+        self.serve(self.granted, scheme="https", is_mutual=True)
+        self.settings["sasl.login.retry.backoff.max.ms"] = "0"
+        trust = f'{CLIENT} ssl.truststore.location="{self.authority.certificate}"'
+        self.assertIn("HTTP request failed", self.produce(trust, expect=1))
+        key = f' ssl.keystore.location="{self.authority.issue("app", "/CN=app")}"'
+        other = f'{CLIENT} ssl.truststore.location="{Authority(self.folder, "other").certificate}"'
+        system = str(self.authority.certificate)
+        refusal = self.produce(other + key, expect=1, SSL_CERT_FILE=system, CURL_CA_BUNDLE=system)
+        self.assertIn("SSL certificate", refusal)
+        self.assertEqual(self.endpoint.requests, [])
+        self.produce(trust + key, https_proxy="http://127.0.0.1:0")
+
+    def test_https_needs_a_certificate_for_the_host(self) -> None:
+        of_authority = (self.folder / "ca.key").read_text() + self.authority.certificate.read_text()
+        self.key_store = self.write("nameless.pem", of_authority)
+        self.serve(self.granted, scheme="https")
+        self.settings["sasl.login.retry.backoff.max.ms"] = "0"
+        trust = f'{CLIENT} ssl.truststore.location="{self.authority.certificate}"'
+        self.assertIn("subject name", self.produce(trust, expect=1))

@@ -5,6 +5,7 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/http_dispatcher.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/http_exchange.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/http_server.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/http_stream.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/http_caller.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/http_json.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/http_permission.cc
@@ -17,7 +18,7 @@ target_sources(gneiss_server_cold PRIVATE
 
 # The part that the tools need too.
 gneiss_library(gneiss_http_client PART_OF gneiss_client_support
-  SOURCES http_client.cc http_stream.cc http_url.cc
+  SOURCES http_client.cc http_url.cc
   DEPS gneiss_asio gneiss_common Boost::url)
 target_link_libraries(gneiss_server_cold PRIVATE gneiss_http_client)
 

@@ -1,88 +1,43 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/net/http/http_client.h"
 
-#include <cstdint>
-#include <exception>
+#include <algorithm>
+#include <array>
+#include <cstddef>
 #include <memory>
+#include <new>
 #include <optional>
-#include <sstream>
-#include <string_view>
 #include <utility>
 
+#include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
-#include <boost/asio/as_tuple.hpp>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/ssl/context.hpp>
-#include <boost/asio/ssl/host_name_verification.hpp>
-#include <boost/asio/ssl/stream.hpp>
-#include <boost/asio/use_awaitable.hpp>
 
+#include "server/base/curl_library.h"
 #include "server/base/system_cas.h"
 #include "server/base/text.h"
 #include "server/base/version.h"
-#include "server/net/http/beast.h"
-#include "server/net/http/http_stream.h"
 #include "server/net/http/http_url.h"
 
 namespace gneiss::server {
 namespace {
 
-namespace asio = boost::asio;
-namespace beast = boost::beast;
-namespace http = beast::http;
-using asio::ip::tcp;
-using boost::system::error_code;
-
-constexpr auto kNoThrow = asio::as_tuple(asio::use_awaitable);
-constexpr std::uint64_t kBodyBytesMax = 1 << 20;
-constexpr std::uint32_t kHeaderBytesMax = 64 << 10;
-constexpr int kRedirectsMax = 5;
-
-using Fetched = http::response<http::string_body>;
+constexpr std::size_t kBodyBytesMax = 1 << 20;
+constexpr long kRedirectsMax = 5;
 
 std::unexpected<Error> NoAnswer(const std::string& why) {
   return Fail(Errc::kNotFound, "HTTP request failed: " + why);
 }
 
-asio::awaitable<Result<Fetched>> Ask(HttpStream& stream, const HttpUrl& url,
-                                     const HttpFetch& fetch) {
-  http::request<http::string_body> request(http::verb::get, url.target, 11);
-  request.set(http::field::host, url.authority);
-  request.set(http::field::accept, "application/json");
-  request.set(http::field::user_agent, std::string("gneiss/") + kVersion);
-  request.set(http::field::connection, "close");
-  if (!fetch.form.empty()) {
-    request.method(http::verb::post);
-    request.set(http::field::authorization, fetch.authorization);
-    request.set(http::field::content_type, "application/x-www-form-urlencoded");
-    request.body() = fetch.form;
-    request.prepare_payload();
-  }
-  std::ostringstream text;
-  text << request;
-  const std::string sent = std::move(text).str();
-  const error_code write_error = co_await stream.Write({asio::buffer(sent), {}, {}});
-  if (write_error) co_return NoAnswer(write_error.message());
-  beast::flat_buffer buffer;
-  http::response_parser<http::string_body> parser;
-  parser.body_limit(kBodyBytesMax);
-  parser.header_limit(kHeaderBytesMax);
-  const error_code read_error = co_await ReadMessage(stream, buffer, parser);
-  if (read_error) co_return NoAnswer(read_error.message());
-  co_return parser.release();
-}
-
-void Trust(asio::ssl::context& context, const std::vector<std::string>& certificates) {
-  error_code ignored;
+std::shared_ptr<SSL_CTX> ContextThatTrusts(const std::vector<std::string>& certificates) {
+  const std::shared_ptr<SSL_CTX> context(::SSL_CTX_new(::TLS_client_method()), ::SSL_CTX_free);
+  if (context == nullptr) throw std::bad_alloc();
   if (certificates.empty()) {
-    context.set_default_verify_paths(ignored);
+    ::SSL_CTX_set_default_verify_paths(context.get());
     const std::string more = CaFileBeyond(::X509_get_default_cert_file());
-    if (!more.empty()) context.load_verify_file(more, ignored);
+    if (!more.empty()) ::SSL_CTX_load_verify_file(context.get(), more.c_str());
   }
-  X509_STORE* const store = ::SSL_CTX_get_cert_store(context.native_handle());
+  X509_STORE* const store = ::SSL_CTX_get_cert_store(context.get());
   ::X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);  // as in Java, any entry is an anchor
   for (const std::string& der : certificates) {
     const auto* bytes = reinterpret_cast<const unsigned char*>(der.data());
@@ -90,72 +45,61 @@ void Trust(asio::ssl::context& context, const std::vector<std::string>& certific
     if (certificate != nullptr) ::X509_STORE_add_cert(store, certificate);
     ::X509_free(certificate);
   }
-  context.set_verify_mode(asio::ssl::verify_peer);
-}
-
-asio::ssl::context TlsContextFor(const HttpFetch& fetch) {
-  if (fetch.tls != nullptr) {
-    ::SSL_CTX_up_ref(fetch.tls.get());  // Asio takes ownership
-    return asio::ssl::context(fetch.tls.get());
-  }
-  asio::ssl::context context(asio::ssl::context::tls_client);
-  Trust(context, fetch.trusted);
+  ::ERR_clear_error();
+  ::SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
   return context;
 }
 
-std::unexpected<Error> RejectedForm(const Fetched& response) {
-  const bool is_retriable = response.result_int() / 100 == 5 ||
-                            response.result() == http::status::request_timeout ||
-                            response.result() == http::status::too_many_requests;
-  return Fail(
-      is_retriable ? Errc::kNotFound : Errc::kInvalidArgument,
-      "HTTP status " + std::to_string(response.result_int()) + " " + Quotable(response.body()));
+bool CopyCiphers(const SSL_CTX* from, SSL_CTX* to) {
+  std::string old, modern;
+  const STACK_OF(SSL_CIPHER)* const ciphers = ::SSL_CTX_get_ciphers(from);
+  for (int i = 0; i < sk_SSL_CIPHER_num(ciphers); ++i) {
+    const std::string name = ::SSL_CIPHER_get_name(sk_SSL_CIPHER_value(ciphers, i));
+    (name.starts_with("TLS_") ? modern : old) += name + ":";
+  }
+  return (old.empty() || ::SSL_CTX_set_cipher_list(to, old.c_str()) == 1) &&
+         (modern.empty() || ::SSL_CTX_set_ciphersuites(to, modern.c_str()) == 1);
 }
 
-asio::awaitable<Result<Fetched>> Fetch(const HttpUrl& url, const HttpFetch& fetch) {
-  const auto executor = co_await asio::this_coro::executor;
-  tcp::resolver resolver(executor);
-  const auto [unknown, addresses] = co_await resolver.async_resolve(url.host, url.port, kNoThrow);
-  if (unknown) co_return NoAnswer(unknown.message());
-  beast::tcp_stream stream(executor);
-  stream.expires_after(fetch.timeout);  // for all of it
-  const auto [refused, endpoint] = co_await stream.async_connect(addresses, kNoThrow);
-  if (refused) co_return NoAnswer(refused.message());
-  if (!url.uses_tls) {
-    HttpStreamOver plain(stream);
-    co_return co_await Ask(plain, url, fetch);
-  }
-  asio::ssl::context context = TlsContextFor(fetch);
-  asio::ssl::stream<beast::tcp_stream> encrypted(std::move(stream), context);
-  encrypted.set_verify_callback(asio::ssl::host_name_verification(url.host));
-  ::SSL_set_tlsext_host_name(encrypted.native_handle(), url.host.c_str());
-  const auto [distrusted] =
-      co_await encrypted.async_handshake(asio::ssl::stream_base::client, kNoThrow);
-  if (distrusted) co_return NoAnswer(distrusted.message());
-  HttpStreamOver bytes(encrypted);
-  co_return co_await Ask(bytes, url, fetch);
+// libcurl makes its own context, and cannot read Java's stores. The verify store overrules whatever
+// libcurl loads.
+CURLcode CopyTlsSettings(CURL*, void* of_curl, void* ours) try {
+  auto* const to = static_cast<SSL_CTX*>(of_curl);
+  auto* const from = static_cast<SSL_CTX*>(ours);
+  X509* const certificate = ::SSL_CTX_get0_certificate(from);
+  STACK_OF(X509)* chain = nullptr;
+  SSL_CTX_get0_chain_certs(from, static_cast<void*>(&chain));
+  constexpr auto kOwnOptions = SSL_OP_IGNORE_UNEXPECTED_EOF | SSL_OP_NO_RENEGOTIATION;
+  ::SSL_CTX_set_options(to, ::SSL_CTX_get_options(from) & kOwnOptions);
+  const bool is_copied =
+      SSL_CTX_set1_verify_cert_store(to, ::SSL_CTX_get_cert_store(from)) == 1 &&
+      ::SSL_CTX_set1_param(to, ::SSL_CTX_get0_param(from)) == 1 &&
+      SSL_CTX_set_min_proto_version(to, SSL_CTX_get_min_proto_version(from)) == 1 &&
+      SSL_CTX_set_max_proto_version(to, SSL_CTX_get_max_proto_version(from)) == 1 &&
+      CopyCiphers(from, to) &&
+      (certificate == nullptr ||
+       ::SSL_CTX_use_cert_and_key(to, certificate, ::SSL_CTX_get0_privatekey(from), chain, 1) == 1);
+  return is_copied ? CURLE_OK : CURLE_SSL_CERTPROBLEM;
+} catch (const std::bad_alloc&) {
+  return CURLE_OUT_OF_MEMORY;
 }
 
-asio::awaitable<Result<std::string>> FollowRedirects(HttpUrl url, const HttpFetch& fetch) {
-  for (int redirects = 0; redirects <= kRedirectsMax; ++redirects) {
-    GNEISS_CO_ASSIGN_OR_RETURN(Fetched response, co_await Fetch(url, fetch));
-    if (response.result() == http::status::ok) co_return std::move(response.body());
-    if (!fetch.form.empty()) {
-      if (response.result() == http::status::created) co_return std::move(response.body());
-      co_return RejectedForm(response);
-    }
-    const std::string location{std::string_view(response[http::field::location])};
-    if (response.result_int() / 100 != 3 || location.empty()) {
-      co_return NoAnswer("HTTP status " + std::to_string(response.result_int()));
-    }
-    std::optional<HttpUrl> next = ResolveHttpUrl(url, location);
-    if (!next) co_return NoAnswer("redirect to an invalid HTTP URL");
-    if (url.uses_tls && !next->uses_tls) {
-      co_return NoAnswer("refused a redirect from https to http");
-    }
-    url = std::move(*next);
-  }
-  co_return NoAnswer("too many redirects");
+std::size_t AppendToBody(char* bytes, std::size_t, std::size_t size, void* data) try {
+  auto& body = *static_cast<std::string*>(data);
+  if (body.size() + size > kBodyBytesMax) return 0;
+  body.append(bytes, size);
+  return size;
+} catch (const std::bad_alloc&) {
+  return 0;
+}
+
+Result<std::string> BodyOrRejection(const HttpFetch& fetch, long status, std::string body) {
+  const bool is_post = !fetch.form.empty();
+  if (status == 200 || (is_post && status == 201)) return body;
+  const std::string text = "HTTP status " + std::to_string(status);
+  if (!is_post) return NoAnswer(text);
+  const bool is_retriable = status / 100 == 5 || status == 408 || status == 429;
+  return Fail(is_retriable ? Errc::kNotFound : Errc::kInvalidArgument, text + " " + Quotable(body));
 }
 
 }  // namespace
@@ -163,15 +107,52 @@ asio::awaitable<Result<std::string>> FollowRedirects(HttpUrl url, const HttpFetc
 Result<std::string> FetchBody(const HttpFetch& fetch) {
   const std::optional<HttpUrl> url = ParseHttpUrl(fetch.url);
   if (!url) return Fail(Errc::kInvalidArgument, "not a valid HTTP URL");
-  asio::io_context context(1);
-  Result<std::string> body = NoAnswer("timed out");
-  asio::co_spawn(context, FollowRedirects(*url, fetch),
-                 [&body](const std::exception_ptr& error, Result<std::string> result) {
-                   if (error == nullptr) body = std::move(result);
-                 });
-  // A name may take longer to look up than anything else.
-  context.run_for(fetch.timeout + std::chrono::seconds(1));
-  return body;
+  const CurlLibrary& curl = Curl();
+  GNEISS_RETURN_IF_ERROR(curl.Check());
+  const std::shared_ptr<SSL_CTX> tls = fetch.tls ? fetch.tls : ContextThatTrusts(fetch.trusted);
+  const bool verifies = ::SSL_CTX_get_verify_mode(tls.get()) != SSL_VERIFY_NONE;
+  std::string body, accept = "Accept: application/json";
+  std::string authorization = "Authorization: " + fetch.authorization;
+  curl_slist of_post{authorization.data(), nullptr};
+  curl_slist headers{accept.data(), fetch.form.empty() ? nullptr : &of_post};
+  std::array<char, CURL_ERROR_SIZE> error{};
+  const std::unique_ptr<CURL, void (*)(CURL*)> handle(curl.create(), curl.destroy);
+  if (handle == nullptr) throw std::bad_alloc();
+
+  CURLcode code = CURLE_OK;
+  const auto set = [&](CURLoption option, auto value) {
+    if (code == CURLE_OK) code = curl.set(handle.get(), option, value);
+  };
+  set(CURLOPT_URL, fetch.url.c_str());
+  set(CURLOPT_USERAGENT, (std::string("gneiss/") + kVersion).c_str());
+  set(CURLOPT_HTTPHEADER, &headers);
+  set(CURLOPT_PROXY, "");
+  set(CURLOPT_NOSIGNAL, 1L);
+  set(CURLOPT_TIMEOUT_MS, std::max(1L, static_cast<long>(fetch.timeout.count())));
+  set(CURLOPT_WRITEFUNCTION, &AppendToBody);
+  set(CURLOPT_WRITEDATA, &body);
+  set(CURLOPT_ERRORBUFFER, error.data());
+  for (const CURLoption option : {CURLOPT_CAINFO, CURLOPT_CAPATH}) set(option, nullptr);
+  set(CURLOPT_SSL_VERIFYPEER, verifies ? 1L : 0L);
+  set(CURLOPT_SSL_VERIFYHOST, verifies ? 2L : 0L);
+  set(CURLOPT_SSL_CTX_FUNCTION, &CopyTlsSettings);
+  set(CURLOPT_SSL_CTX_DATA, tls.get());
+  if (fetch.form.empty()) {
+    set(CURLOPT_FOLLOWLOCATION, 1L);
+    set(CURLOPT_MAXREDIRS, kRedirectsMax);
+    set(CURLOPT_REDIR_PROTOCOLS_STR, url->uses_tls ? "https" : "http,https");
+  } else {
+    set(CURLOPT_POSTFIELDS, fetch.form.c_str());
+  }
+  if (code == CURLE_OK) code = curl.perform(handle.get());
+
+  long status = 0;
+  curl.get(handle.get(), CURLINFO_RESPONSE_CODE, &status);
+  if (code == CURLE_WRITE_ERROR) return NoAnswer("the response is larger than 1 MiB");
+  if (code == CURLE_UNSUPPORTED_PROTOCOL && url->uses_tls && status / 100 == 3)
+    return NoAnswer("refused a redirect from https to http or another scheme");
+  if (code != CURLE_OK) return NoAnswer(error[0] != '\0' ? error.data() : curl.describe(code));
+  return BodyOrRejection(fetch, status, std::move(body));
 }
 
 }  // namespace gneiss::server

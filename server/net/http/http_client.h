@@ -21,9 +21,10 @@ struct HttpFetch {
   std::string authorization{};  // the header of a POST
 };
 
-// The body of what is at the address, at most a megabyte of it. Follows up to five redirects, none
-// from https to http, and takes a certificate only for the address's own name. Blocks. Errors are
-// ends of sentences for an operator; kInvalidArgument if a retry would not help. Threads: any.
+// The body of what is at the address, at most a megabyte of it. Follows up to five redirects, only
+// to https if the URL is https, and takes a certificate only for the address's own name. Blocks.
+// Errors are ends of sentences for an operator; kInvalidArgument if a retry would not help.
+// Threads: any.
 Result<std::string> FetchBody(const HttpFetch& fetch);
 
 }  // namespace gneiss::server

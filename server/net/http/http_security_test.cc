@@ -209,7 +209,7 @@ TEST_F(HttpSecurityTest, HttpsIsServedWithTheCertificateOfTheSettings) {
                               .others.at(0))},
        .timeout = std::chrono::minutes(1)});
   ASSERT_FALSE(distrusted);
-  EXPECT_THAT(distrusted.error().detail, HasSubstr("certificate verify failed"));
+  EXPECT_THAT(distrusted.error().detail, HasSubstr("SSL certificate"));
 }
 
 TEST_F(HttpSecurityTest, WhatCannotWorkIsRefusedInASentence) {

@@ -16,9 +16,8 @@ constexpr std::size_t kReadAtOnceBytesMax = std::size_t{64} << 10;
 
 enum class HttpExtent { kHeader, kMessage };
 
-template <bool kIsRequest>
 asio::awaitable<error_code> ReadWith(HttpStream& stream, beast::flat_buffer& buffer,
-                                     http::basic_parser<kIsRequest>& parser, HttpExtent extent) {
+                                     http::basic_parser<true>& parser, HttpExtent extent) {
   parser.eager(extent == HttpExtent::kMessage);
   while (extent == HttpExtent::kMessage ? !parser.is_done() : !parser.is_header_done()) {
     error_code error = http::error::need_more;
@@ -45,11 +44,6 @@ asio::awaitable<error_code> ReadWith(HttpStream& stream, beast::flat_buffer& buf
 asio::awaitable<error_code> ReadMessage(HttpStream& stream, beast::flat_buffer& buffer,
                                         http::basic_parser<true>& request) {
   return ReadWith(stream, buffer, request, HttpExtent::kMessage);
-}
-
-asio::awaitable<error_code> ReadMessage(HttpStream& stream, beast::flat_buffer& buffer,
-                                        http::basic_parser<false>& response) {
-  return ReadWith(stream, buffer, response, HttpExtent::kMessage);
 }
 
 asio::awaitable<error_code> ReadMessageHeader(HttpStream& stream, beast::flat_buffer& buffer,

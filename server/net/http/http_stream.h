@@ -83,9 +83,6 @@ class HttpStreamOver final : public HttpStream {
 boost::asio::awaitable<boost::system::error_code> ReadMessage(
     HttpStream& stream, boost::beast::flat_buffer& buffer,
     boost::beast::http::basic_parser<true>& request);
-boost::asio::awaitable<boost::system::error_code> ReadMessage(
-    HttpStream& stream, boost::beast::flat_buffer& buffer,
-    boost::beast::http::basic_parser<false>& response);
 // Only to the end of the header; ReadMessage reads the rest.
 boost::asio::awaitable<boost::system::error_code> ReadMessageHeader(
     HttpStream& stream, boost::beast::flat_buffer& buffer,

@@ -64,15 +64,11 @@ std::optional<HttpUrl> ToHttpUrl(const urls::url_view& escaped) {
   if (!uses_tls && escaped.scheme_id() != urls::scheme::http) return std::nullopt;
   HttpUrl url{.uses_tls = uses_tls,
               .authority = escaped.encoded_host().decode(),
-              .host = escaped.host_address(),
-              .port = uses_tls ? "443" : "80",
               .target = escaped.encoded_path().empty() ? "/" : escaped.path()};
-  if (escaped.has_port()) {
-    url.port = std::string_view(escaped.port());
-    url.authority += ":" + url.port;
-  }
+  if (escaped.has_port()) url.authority += ":" + std::string(escaped.port());
   if (escaped.has_query()) url.target += "?" + escaped.query();
-  if (url.host.empty() || url.port.empty() || escaped.has_userinfo()) return std::nullopt;
+  if (escaped.host_address().empty() || url.authority.ends_with(':') || escaped.has_userinfo())
+    return std::nullopt;
   return url;
 }
 
@@ -106,17 +102,6 @@ std::string EncodeForQuery(std::string_view text) {
 std::optional<HttpUrl> ParseHttpUrl(std::string_view text) {
   const std::optional<urls::url> url = ParseUrlReference(text);
   return url ? ToHttpUrl(*url) : std::nullopt;
-}
-
-std::optional<HttpUrl> ResolveHttpUrl(const HttpUrl& base, std::string_view location) {
-  std::optional<urls::url> url =
-      ParseUrlReference((base.uses_tls ? "https://" : "http://") + base.authority + base.target);
-  const std::optional<urls::url> reference = ParseUrlReference(location);
-  if (reference && reference->has_scheme()) return ToHttpUrl(*reference);
-  if (!url || !reference || !url->resolve(*reference)) return std::nullopt;
-  // Parsed again: in Boost 1.81 resolve() leaves a wrong decoded size of the path.
-  const auto resolved = urls::parse_uri(url->buffer());
-  return resolved ? ToHttpUrl(*resolved) : std::nullopt;
 }
 
 }  // namespace gneiss::server

@@ -34,15 +34,10 @@ std::string EncodeForQuery(std::string_view text);
 struct HttpUrl {
   bool uses_tls = false;
   std::string authority;  // "host:8080", for the Host header
-  std::string host;       // without the brackets of an IPv6 address
-  std::string port;
-  std::string target;  // path and query, as written
+  std::string target;     // path and query, as written
 };
 
 // None: malformed, another scheme, no host, or user information.
 std::optional<HttpUrl> ParseHttpUrl(std::string_view text);
-
-// Likewise for a Location header, which may be relative to `base`.
-std::optional<HttpUrl> ResolveHttpUrl(const HttpUrl& base, std::string_view location);
 
 }  // namespace gneiss::server

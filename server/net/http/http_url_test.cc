@@ -13,8 +13,7 @@ HttpParameters QueryOf(const std::string& target) { return ParseHttpTarget(targe
 
 std::string PartsOf(const std::optional<HttpUrl>& url) {
   if (!url) return "invalid";
-  return (url->uses_tls ? "tls " : "") + url->authority + " " + url->host + " " + url->port + " " +
-         url->target;
+  return (url->uses_tls ? "tls " : "") + url->authority + " " + url->target;
 }
 
 TEST(HttpTargetTest, PathIsSplitBeforeItIsDecodedAndIsNotNormalized) {
@@ -55,37 +54,18 @@ TEST(HttpTargetTest, AnyPathSurvivesAQuery) {
 }
 
 TEST(HttpUrlTest, IsSplitAndKeepsItsTargetAsWritten) {
-  EXPECT_EQ(PartsOf(ParseHttpUrl("https://a_b")), "tls a_b a_b 443 /");
-  EXPECT_EQ(PartsOf(ParseHttpUrl("http://a?b=c#d")), "a a 80 /?b=c");
-  EXPECT_EQ(PartsOf(ParseHttpUrl("http://[::1]:81/k")), "[::1]:81 ::1 81 /k");
-  EXPECT_EQ(PartsOf(ParseHttpUrl("http://127.0.0.1:81/k")), "127.0.0.1:81 127.0.0.1 81 /k");
-  EXPECT_EQ(PartsOf(ParseHttpUrl("http://1.2.3.4.test/")), "1.2.3.4.test 1.2.3.4.test 80 /");
-  EXPECT_EQ(PartsOf(ParseHttpUrl("http://a/\xc3\xa4%2f?b[]=|+%&c")),
-            "a a 80 /\xc3\xa4%2f?b[]=|+%&c");
+  EXPECT_EQ(PartsOf(ParseHttpUrl("https://a_b")), "tls a_b /");
+  EXPECT_EQ(PartsOf(ParseHttpUrl("http://a?b=c#d")), "a /?b=c");
+  EXPECT_EQ(PartsOf(ParseHttpUrl("http://[::1]:81/k")), "[::1]:81 /k");
+  EXPECT_EQ(PartsOf(ParseHttpUrl("http://127.0.0.1:81/k")), "127.0.0.1:81 /k");
+  EXPECT_EQ(PartsOf(ParseHttpUrl("http://1.2.3.4.test/")), "1.2.3.4.test /");
+  EXPECT_EQ(PartsOf(ParseHttpUrl("http://a/\xc3\xa4%2f?b[]=|+%&c")), "a /\xc3\xa4%2f?b[]=|+%&c");
 }
 
 TEST(HttpUrlTest, OtherSchemesMissingHostsAndUserInformationAreRefused) {
   for (const char* const url : {"", "a/b", "ftp://a", "http:a", "http:///a", "http://a:/",
                                 "http://a:1x/", "http://u:p@a/"}) {
     EXPECT_FALSE(ParseHttpUrl(url)) << url;
-  }
-}
-
-TEST(HttpUrlTest, LocationIsResolvedAgainstItsBase) {
-  const HttpUrl base = ParseHttpUrl("https://a:1/b%20/c%20?d=e").value();
-  for (const auto& [location, expected] :
-       HttpParameters{{"http://x/y%2Fz?s=%2B", "x x 80 /y%2Fz?s=%2B"},
-                      {"https://127.0.0.1:2", "tls 127.0.0.1:2 127.0.0.1 2 /"},
-                      {"//1.2.3.4.test:2/y.z", "tls 1.2.3.4.test:2 1.2.3.4.test 2 /y.z"},
-                      {"//x/y", "tls x x 443 /y"},
-                      {"//[::1]:2/y", "tls [::1]:2 ::1 2 /y"},
-                      {"/y%2Fz;a=b?k=v&l", "tls a:1 a 1 /y%2Fz;a=b?k=v&l"},
-                      {"?y=z", "tls a:1 a 1 /b%20/c%20?y=z"},
-                      {"y%20/z", "tls a:1 a 1 /b%20/y%20/z"},
-                      {"../y", "tls a:1 a 1 /y"},
-                      {"//u@x/y", "invalid"},
-                      {"file:///y", "invalid"}}) {
-    EXPECT_EQ(PartsOf(ResolveHttpUrl(base, location)), expected) << location;
   }
 }
 

@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/remote/aws/s3_client.h"
 
-#include <curl/curl.h>
-
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <new>
 
 #include "protocol/base/backoff.h"
-#include "server/base/shared_library.h"
+#include "server/base/curl_library.h"
 #include "server/base/system_cas.h"
 #include "server/remote/aws/s3_signature.h"
 
@@ -21,31 +19,6 @@ constexpr long kS3ConnectSeconds = 5, kS3StallSeconds = 20, kS3RequestSeconds = 
 constexpr long kS3StallBytesPerSecond = 1000;
 constexpr long kS3BufferBytes = 256 << 10;
 constexpr std::uint64_t kS3ErrorBytesMax = 64 << 10;
-
-struct CurlLibrary : SharedLibrary {
-  CurlLibrary()
-      : SharedLibrary("libcurl.so.4",
-                      "AWS_MSK_IAM or an s3:// URL in gneiss.remote.url needs libcurl 7.88 or "
-                      "later: install libcurl4") {
-    if (Check()) global_init(CURL_GLOBAL_DEFAULT);
-  }
-  GNEISS_LIBRARY_FUNCTION(global_init, curl_global_init);
-  GNEISS_LIBRARY_FUNCTION(create, curl_easy_init);
-  GNEISS_LIBRARY_FUNCTION(destroy, curl_easy_cleanup);
-  GNEISS_LIBRARY_FUNCTION(reset, curl_easy_reset);
-  GNEISS_LIBRARY_FUNCTION(set, curl_easy_setopt);
-  GNEISS_LIBRARY_FUNCTION(perform, curl_easy_perform);
-  GNEISS_LIBRARY_FUNCTION(get, curl_easy_getinfo);
-  GNEISS_LIBRARY_FUNCTION(header, curl_easy_header);
-  GNEISS_LIBRARY_FUNCTION(describe, curl_easy_strerror);
-  GNEISS_LIBRARY_FUNCTION(escape, curl_easy_escape);
-  GNEISS_LIBRARY_FUNCTION(release, curl_free);
-};
-
-const CurlLibrary& Curl() {
-  static const CurlLibrary library;
-  return library;
-}
 
 // The callbacks of one attempt. No exception may pass through libcurl.
 struct S3Transfer {
