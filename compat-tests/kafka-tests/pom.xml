@@ -186,9 +186,9 @@
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId>
-      <version>1.7.36</version>
+      <version>1.7.36</version> <!-- as the slf4j-api that Kafka brings -->
     </dependency>
-    <!-- The Kerberos server of the SASL tests. -->
+    <!-- The Kerberos server of the SASL tests, in the version that they were compiled with. -->
     <dependency>
       <groupId>org.apache.directory.server</groupId><artifactId>apacheds-interceptor-kerberos</artifactId>
       <version>2.0.0-M24</version>

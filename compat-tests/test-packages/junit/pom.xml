@@ -5,12 +5,12 @@
   <groupId>gneiss</groupId>
   <artifactId>junit-example</artifactId>
   <version>1</version>
-  <description>JUnit 5 without Spring; the Spring example has JUnit 6</description>
+  <description>JUnit without Spring; the Spring example has JUnit 6</description>
   <dependencies>
     <dependency>
       <groupId>org.junit.platform</groupId>
       <artifactId>junit-platform-console-standalone</artifactId>
-      <version>1.14.5</version>
+      <version>6.1.3</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -7,23 +7,23 @@
   <version>${revision}</version>
   <description>A Kafka-compatible broker for each test, without Docker</description>
   <dependencies>
-    <!-- The oldest supported versions. Spring is loaded only by tests that use it. -->
+    <!-- Spring is loaded only by tests that use it. -->
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter-api</artifactId>
-      <version>5.8.2</version>
+      <version>6.1.3</version>
       <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>org.springframework</groupId>
       <artifactId>spring-test</artifactId>
-      <version>5.3.39</version>
+      <version>7.1.1</version>
       <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>org.springframework</groupId>
       <artifactId>spring-context</artifactId>
-      <version>5.3.39</version>
+      <version>7.1.1</version>
       <scope>provided</scope>
     </dependency>
   </dependencies>
