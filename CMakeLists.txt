@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25...4.4)
+cmake_minimum_required(VERSION 4.4)
 if(PROJECT_NAME STREQUAL "rocksdb" AND "gneiss" IN_LIST PLUGINS)
   include(cmake/GneissAsRocksDbPlugin.cmake)
   return()
@@ -6,16 +6,18 @@ endif()
 include(cmake/GneissDefaults.cmake)
 project(gneiss VERSION 0.7.0 LANGUAGES C CXX)
 
-set(oldest_Clang 19)
-set(oldest_GNU 14)
-if(NOT CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL "${oldest_${CMAKE_CXX_COMPILER_ID}}")
+# libFuzzer and the cross build use clang, with GCC's standard library.
+if(NOT GNEISS_LIBFUZZER AND NOT GNEISS_CROSS_ARCH AND
+   (NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU" OR CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16))
   message(FATAL_ERROR
-    "Gneiss needs clang 19 or GCC 14, or later, but ${CMAKE_CXX_COMPILER} is "
-    "${CMAKE_CXX_COMPILER_VERSION}. Set CC and CXX, and configure a new build directory.")
+    "Gneiss needs GCC 16 or later, but ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_ID} "
+    "${CMAKE_CXX_COMPILER_VERSION}. Delete the build directory (make clean), and set CC and CXX "
+    "if GCC 16 is not the default.")
 endif()
 
 list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/cmake")
 include(GneissOptions)
+include(GneissRuntime)
 include(GneissTargets)
 include(GneissTests)
 include(GneissDependencies)

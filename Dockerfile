@@ -3,12 +3,18 @@
 ARG DEBIAN=12
 
 FROM debian:${DEBIAN}-slim AS build
-RUN apt-get update && apt-get install -y --no-install-recommends bash make && rm -rf /var/lib/apt/lists/*
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates make \
+ && rm -rf /var/lib/apt/lists/*
+COPY --from=docker.io/mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
 WORKDIR /src
-COPY packaging/install_deps.sh packaging/install_deps.sh
-RUN packaging/install_deps.sh build raft
+COPY environment.yml ./
+COPY packaging/conda/ packaging/conda/
+COPY packaging/install_deps.sh packaging/
+COPY server/cluster/raft/go/go.mod server/cluster/raft/go/
+ENV PATH=/opt/toolchain/bin:$PATH DEPS=apt
+RUN packaging/conda/toolchain.sh /opt/toolchain raft && packaging/install_deps.sh build
 COPY . .
-RUN make build-raft && strip build/bin/* build/lib/gneiss/libgneiss_raft.so \
+RUN make build-raft && cmake --install build --component programs --strip --prefix build/image \
  && packaging/library_packages.sh build/bin/* /usr/lib/*/libcurl.so.4 >build/packages
 
 # What the image has of Debian: the programs' libraries, a shell and its everyday commands, the
@@ -53,8 +59,8 @@ RUN chmod -R a+rX /etc/kafka /etc/confluent /opt /work /usr/local/bin \
  && for steps in /etc/kafka/docker /etc/confluent/docker /opt/bitnami/scripts/kafka; do \
       find $steps/* -type f | xargs sha256sum >$steps/.sha256 || exit; \
     done
-COPY --from=build /src/build/bin/ /usr/local/bin/
-COPY --from=build /src/build/lib/gneiss/libgneiss_raft.so /usr/local/lib/gneiss/
+COPY --from=build /src/build/image/bin/gneiss* /usr/local/bin/
+COPY --from=build /src/build/image/lib/gneiss/lib* /usr/local/lib/gneiss/
 COPY --from=build /src/build/THIRD_PARTY_NOTICES /usr/local/share/gneiss/
 COPY LICENSE /usr/local/share/gneiss/
 RUN ! ldd /usr/local/bin/gneiss* /usr/local/lib/gneiss/* /usr/lib/*/libcurl.so.4 | grep 'not found' \

@@ -29,8 +29,8 @@ RUNS ?= 20
 MINUTES ?= 150
 # Warnings are errors with CI's system and compiler; others may have warnings of their own. All
 # targets agree on this, or `make test` would compile the broker again after `make run`.
-WERROR ?= $(shell . /etc/os-release && [ "$$ID $$VERSION_ID $$HOSTTYPE" = "debian 12 x86_64" ] \
-  && [ $(origin CXX) = default ] && [ ! -L build/conda ] && echo ON || echo OFF)
+WERROR ?= $(shell . /etc/os-release && [ ! -L build/conda ] && [ "$$ID $$VERSION_ID $$HOSTTYPE \
+  $$($(CXX) -dumpversion 2>/dev/null | cut -d. -f1)" = "debian 12 x86_64 16" ] && echo ON || echo OFF)
 # To start sooner, libraries off the record path are not optimized, except for what is shipped or
 # measured. A build directory that is fully optimized stays so.
 OPTIMIZE_ALL ?= $(if $(or $(filter build build-raft package bench,$(MAKECMDGOALS)), \
@@ -54,8 +54,8 @@ PROGRAMS = gneiss $(TOOLS)
 SOURCES = $(shell git ls-files '*.cc' '*.h')
 
 .PHONY: run build package test test-long compat soak bench format lint asan tsan fuzz docs clean \
-  asan-short tsan-short cluster build-raft deps-build deps-test deps-long package-native package-fallback \
-  package-arm64 sysroot-arm64 test-arm64 deps-sanitizers build-broker build-test build-test-long \
+  asan-short tsan-short cluster build-raft deps-build deps-test deps-long package-native \
+  package-arm64 sysroot-arm64 test-arm64 deps-fuzz build-broker build-test build-test-long \
   build-asan-short build-tsan-short build-asan build-tsan deps-gate build-test-gate test-gate \
   build-test-arm64 release-check stalls $(SOAK_PARTS)
 
@@ -72,7 +72,7 @@ deps-build:
 deps-test:
 	@packaging/install_deps.sh build raft package test
 
-deps-gate deps-long deps-sanitizers: deps-%:
+deps-gate deps-long deps-fuzz: deps-%:
 	@packaging/install_deps.sh build raft package test $*
 
 build-broker: deps-build
@@ -95,15 +95,11 @@ build-raft:
 package: $(if $(filter-out $(shell dpkg --print-architecture 2>/dev/null) $(shell uname -m),$(ARCH)), \
   package-$(ARCH),package-native)
 
-package-native: build-raft
-	[ -L build/conda ] || { packaging/install_deps.sh package && \
-	  cpack --config build/CPackConfig.cmake -B build/packages; }
-	$(BUILD_ENV) JOBS=$(JOBS) packaging/conda/package.sh || { [ $$? = 3 ] && $(MAKE) package-fallback; }
-
-# Without conda, or with DEPS=no.
-package-fallback:
-	packaging/testing/build_packages.py
-	@echo "These packages are NOT portable: the tar.gz needs this system's libraries, and the wheel and the jar its glibc."
+package-native:
+	@packaging/install_deps.sh build raft package
+	$(MAKE) build-raft
+	[ -L build/conda ] || cpack --config build/CPackConfig.cmake -B build/packages
+	$(BUILD_ENV) JOBS=$(JOBS) packaging/conda/package.sh
 
 sysroot-arm64:
 	@packaging/install_deps.sh build raft package test arm64
@@ -190,8 +186,8 @@ bench: deps-test
 	@bench/compare.py $(BENCH_FLAGS)
 
 # Sanitizer runs: all C++ tests, and the suites that compat-tests/CMakeLists.txt marks SANITIZED.
-asan tsan build-asan build-tsan build-asan-short build-tsan-short: export JOB_MIB = 3000
-build-asan build-tsan: build-%: deps-sanitizers
+asan tsan build-asan build-tsan build-asan-short build-tsan-short: export JOB_MIB = 6000
+build-asan build-tsan: build-%: deps-test
 	cmake --preset $* $(SELECTION) -DGNEISS_SERVER_OPTIONS= -DGNEISS_SANITIZE_LINES=ON -DGNEISS_TESTS=ON
 	$(BUILD) $@ -j $(JOBS) --target all long_test_programs
 
@@ -210,9 +206,9 @@ SHORT_asan = base_test frame_test wire_test records_test fuzz_frame fuzz_record_
   compat_librdkafka compat_kcat compat_cleanup_topics compat_exactly_once_librdkafka \
   compat_cluster_fast_failover
 build-asan-short: SUITE_PROGRAMS = compat_librdkafka
-build-asan-short: SERVER_OPTIONS = -fno-sanitize=undefined;-fsanitize-address-outline-instrumentation
+build-asan-short: SERVER_OPTIONS = -fno-sanitize=undefined;--param=asan-instrumentation-with-call-threshold=0
 build-tsan-short: SUITE_PROGRAMS = gneiss-tools
-build-asan-short build-tsan-short: build-%-short: deps-sanitizers
+build-asan-short build-tsan-short: build-%-short: deps-test
 	cmake --preset $* -DGNEISS_TESTS=ON -DGNEISS_UNITY=$(UNITY) '-DGNEISS_ONLY_TESTS=$(SHORT_$*)' \
 	  '-DGNEISS_SERVER_OPTIONS=$(SERVER_OPTIONS)' -DGNEISS_SANITIZE_LINES=OFF \
 	  -DGNEISS_GO_CACHE=$(CURDIR)/build/go-cache
@@ -222,8 +218,9 @@ build-asan-short build-tsan-short: build-%-short: deps-sanitizers
 asan-short tsan-short: %-short: build-%-short
 	cmake/run_tests.py build-$*/short.xml --test-dir build-$* -j $$((2 * $(JOBS))) '--only=$(SHORT_$*)'
 
-fuzz: deps-sanitizers
-	cmake --preset fuzz -DGNEISS_TESTS=ON
+fuzz: deps-fuzz
+	cmake --preset fuzz -DGNEISS_TESTS=ON \
+	  -DCMAKE_CXX_FLAGS=--gcc-install-dir=$$(dirname $$($(CXX) -print-libgcc-file-name))
 	$(BUILD) build-fuzz -j $(JOBS)
 
 docs: deps-test
@@ -233,7 +230,7 @@ docs: deps-test
 	docs/protocol_support.py build/bin/gneiss
 
 format:
-	clang-format-19 -i $(SOURCES)
+	clang-format-22 -i $(SOURCES)
 	cmake/check_python.py format
 	cmake/check_web.py --write
 

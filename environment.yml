@@ -1,33 +1,35 @@
-# What Gneiss is built and tested with where apt cannot install it, and for the portable packages
-# (docs/building.md). packaging/conda/install.sh installs only the groups that a command needs: it
-# reads the "group:" comments, and one package from each line.
+# What Gneiss is built and tested with where the PATH has no current toolchain or apt cannot install
+# the libraries, and for the portable packages (docs/building.md). packaging/conda/install.sh
+# installs only the groups that a command needs: it reads the "group:" comments, and one package from
+# each line. A pin without a comment is conda-forge's latest release.
 name: gneiss
 channels:
   - conda-forge
   - nodefaults
 dependencies:
-  # group: build
+  # group: compiler
   - sysroot_linux-64=2.28  # the oldest glibc on which the programs run
   - binutils=2.46.1
-  - ccache=4.14
-  - clangxx=19.1.7
+  - gcc=16.2.0
+  - gxx=16.2.0
+  # group: tools
   - cmake=4.4.4
-  - libgcc-devel_linux-64=14.3.0
-  - libstdcxx-devel_linux-64=14.3.0
-  - lld=19.1.7
+  - python=3.14.8  # as .python-version: rocksdict has no wheel for 3.15
+  # group: build
+  - ccache=4.14
+  - mold=2.40.4
   - ninja=1.13.2
   - pkg-config=0.29.2
-  - python=3.14.8
   - expat=2.8.5
   - gflags=2.3.1
   - glog=0.7.1
-  - isa-l=2.30.0  # fetches and gzip are slower with 2.31, and 2.32 does not tell where a block ends
+  - isa-l=2.32.1
   - krb5=1.22.2
   - libboost-devel=1.91.0
   - libcurl=8.23.0
-  - libprotobuf=3.21.12  # later ones lack parts of the parser's interface that we use
+  - libprotobuf=7.35.1
   - lz4-c=1.10.0
-  - openssl=3.6.5
+  - openssl=3.6.5  # libcurl is not built for 4 yet
   - prometheus-cpp=1.3.0
   - re2=2025.11.05
   - rocksdb=11.8.1=*default  # the other build replaces malloc
@@ -36,19 +38,23 @@ dependencies:
   - zlib=1.3.2
   - zstd=1.5.7
   # group: raft
-  - go-nocgo=1.26.3  # cgo works all the same, with our clang; go-cgo would bring GCC
+  - go-nocgo=1.26.3  # the latest there, which downloads the Go of go.mod; cgo works with it
   # group: package
   - maven=3.9.16
   - openjdk=25.0.2
   - patchelf=0.19.2
+  # group: arm64-gcc
+  - libgcc-devel_linux-aarch64=16.2.0
+  - libstdcxx-devel_linux-aarch64=16.2.0
+  # group: gate
+  - nodejs=26.10.0
   # group: test
   - benchmark=1.9.5
-  - clang-format=19.1.7
-  - clang-tools=19.1.7
+  - clang-format=22.1.0
+  - clang-tools=22.1.0
   - curl=8.23.0
   - git=2.56.0
-  - gmock=1.17.0
-  - gtest=1.17.0
+  - gtest=1.18.0
   - kafkacat=1.7.1
-  - librdkafka=2.13
+  - librdkafka=2.13.2  # kafkacat is not built for 2.14 yet
   - procps-ng=4.0.6

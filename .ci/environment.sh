@@ -4,5 +4,4 @@ export WERROR=ON
 export GNEISS_ALLOWED_SKIPS=$PWD/.ci/allowed_skips.txt
 # The Go clients of tests compile faster without inlining and debug information.
 export GOFLAGS="$(go env GOFLAGS) '-gcflags=all=-l -dwarf=false' -ldflags=-w"
-export CCACHE_PREFIX=$PWD/.ci/with_jemalloc.sh
 PATH=$PWD/build/ci/python:$PATH:$PWD/build/ci/tools/bin  # install.sh fills them

@@ -4,7 +4,8 @@
 # a copy of the working tree: in_debian.sh trixie make test. It needs root and mmdebstrap.
 # The system is in DEBIAN_ROOT, by default build-CODENAME. It keeps its packages and build
 # directories between calls, so a long build can be split into steps. Delete it to start afresh.
-# With ROOTLESS=1 a user without root or sudo runs the command, and has this machine's micromamba.
+# It has this machine's micromamba, and the current toolchain on its PATH.
+# With ROOTLESS=1 a user without root or sudo runs the command, and has no toolchain.
 # That system is in build-CODENAME-rootless.
 set -euo pipefail
 if [ $# -lt 2 ] || [[ ! $1 =~ ^[a-z]+$ ]]; then
@@ -44,13 +45,15 @@ git -C "$source" ls-files -z --cached --others --exclude-standard |
   tar -C "$tree" -x --no-same-owner
 git -C "$tree" add --all
 
+install "$(command -v micromamba)" "$root/usr/bin/"
+cp -L --parents /etc/ssl/certs/ca-certificates.crt "$root"
 user=0 user_home=/root
 if [ -n "${ROOTLESS:-}" ]; then
   user=1000 user_home=/home/user
   grep -q ^user: "$root/etc/passwd" || chroot "$root" useradd --create-home --uid=$user user
-  install "$(command -v micromamba)" "$root/usr/bin/"
-  cp -L --parents /etc/ssl/certs/ca-certificates.crt "$root"
   find "$tree" ! -uid $user -exec chown -h $user:$user {} +
+else
+  set -- sh -c 'packaging/conda/toolchain.sh /opt/toolchain raft package && exec "$@"' - "$@"
 fi
 
 # The mounts are private, and end with the command. The root is one too, for tests that unshare.
@@ -58,5 +61,5 @@ unshare --mount --propagation private bash -ec '
   mount --bind "$0" "$0"
   for path in /dev /proc /sys; do mount --rbind $path "$0$path"; done
   exec chroot --userspec="$1:$1" "$0" "${@:2}"' "$root" $user \
-  env -i -C /gneiss HOME=$user_home LANG=C.UTF-8 PATH=/usr/sbin:/usr/bin ${JOBS:+"JOBS=$JOBS"} \
-  PIP_CERT=/etc/ssl/certs/ca-certificates.crt "$@" 9>&-
+  env -i -C /gneiss HOME=$user_home LANG=C.UTF-8 PATH=/opt/toolchain/bin:/usr/sbin:/usr/bin \
+  ${JOBS:+"JOBS=$JOBS"} PIP_CERT=/etc/ssl/certs/ca-certificates.crt "$@" 9>&-

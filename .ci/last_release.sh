@@ -10,5 +10,6 @@ new=$PWD
 cd "$old"
 git fetch --quiet "$new" HEAD
 git checkout --quiet --force --detach "$commit"
+packaging/install_deps.sh build raft  # its own compiler and Raft library
 cmake --preset release -DGNEISS_TESTS=OFF -DGNEISS_OPTIMIZE_ALL=OFF
 cmake --build build -j "$(cmake/jobs.sh)" --target gneiss gneiss_raft

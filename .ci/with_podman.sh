@@ -39,6 +39,11 @@ if ! podman image exists "$base"; then
       "$VERSION_CODENAME" "$dir/base.tar" -
   podman import --quiet --change 'CMD ["bash"]' "$dir/base.tar" "$base"
 fi
+# The Dockerfile takes only the program from this one.
+if ! podman image exists docker.io/mambaorg/micromamba:2; then
+  install -D "$(command -v micromamba)" "$dir/bin/micromamba"
+  tar -C "$dir" -c bin | podman import --quiet - docker.io/mambaorg/micromamba:2
+fi
 
 # Ryuk is an image from a registry. The other two hold even if this machine is a container itself.
 export DOCKER_HOST=unix://$dir/podman.sock DOCKER_BUILDKIT=0 TESTCONTAINERS_RYUK_DISABLED=true \

@@ -1,5 +1,5 @@
-# Before project(): the default compiler and build type. CC and CXX choose another compiler, and a
-# project that adds this one keeps its own.
+# Before project(): the conda environment, if any, and the default build type. A project that adds
+# this one keeps its own.
 if(DEFINED PROJECT_NAME)
   return()
 endif()
@@ -8,10 +8,10 @@ file(REAL_PATH ${CMAKE_COMMAND} environment)
 cmake_path(GET environment PARENT_PATH environment)
 cmake_path(GET environment PARENT_PATH environment)
 if(EXISTS ${environment}/conda-meta AND EXISTS ${environment}/include/rocksdb
-   AND EXISTS ${environment}/bin/clang++ AND NOT CMAKE_TOOLCHAIN_FILE)
+   AND EXISTS ${environment}/bin/g++ AND NOT CMAKE_TOOLCHAIN_FILE)
   set(GNEISS_CONDA ${environment} CACHE INTERNAL "")
-  set(CMAKE_C_COMPILER ${GNEISS_CONDA}/bin/clang)
-  set(CMAKE_CXX_COMPILER ${GNEISS_CONDA}/bin/clang++)
+  set(CMAKE_C_COMPILER ${GNEISS_CONDA}/bin/gcc)
+  set(CMAKE_CXX_COMPILER ${GNEISS_CONDA}/bin/g++)
   list(PREPEND CMAKE_PREFIX_PATH ${GNEISS_CONDA})
   set(CMAKE_FIND_ROOT_PATH ${GNEISS_CONDA})
   foreach(kind INCLUDE LIBRARY PACKAGE)
@@ -21,16 +21,6 @@ if(EXISTS ${environment}/conda-meta AND EXISTS ${environment}/include/rocksdb
   set(CMAKE_BUILD_RPATH ${GNEISS_CONDA}/lib)
   set(CMAKE_INSTALL_RPATH ${GNEISS_CONDA}/lib)
   set(CMAKE_INSTALL_LIBDIR lib CACHE PATH "")  # not lib64: packages are the same from any system
-endif()
-if(NOT CMAKE_CXX_COMPILER AND NOT DEFINED ENV{CXX} AND NOT CMAKE_TOOLCHAIN_FILE)
-  foreach(version RANGE 19 30)  # the oldest first: CI tests that one
-    find_program(GNEISS_CLANG clang-${version})
-    find_program(GNEISS_CLANGXX clang++-${version})
-  endforeach()
-  if(GNEISS_CLANG AND GNEISS_CLANGXX)
-    set(CMAKE_C_COMPILER ${GNEISS_CLANG})
-    set(CMAKE_CXX_COMPILER ${GNEISS_CLANGXX})
-  endif()
 endif()
 if(NOT CMAKE_BUILD_TYPE AND NOT DEFINED ENV{CMAKE_BUILD_TYPE})
   set(CMAKE_BUILD_TYPE Release)

@@ -2,7 +2,7 @@
 # from elsewhere are found through CMAKE_PREFIX_PATH.
 
 set(Python3_FIND_UNVERSIONED_NAMES FIRST)  # python3 is the one that .python-version selects
-find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
+find_package(Python3 3.14 REQUIRED COMPONENTS Interpreter)
 find_package(Threads REQUIRED)
 link_libraries(pthread ${CMAKE_DL_LIBS})  # part of the C library only since glibc 2.34
 if(NOT GNEISS_CONDA)  # which has no archives
@@ -21,8 +21,15 @@ find_library(GNEISS_LZ4 lz4 REQUIRED)
 find_library(GNEISS_ISAL isal REQUIRED)
 find_library(GNEISS_RE2 re2 REQUIRED)
 find_library(GNEISS_YAML yaml REQUIRED)
-find_library(GNEISS_PROTOBUF protobuf REQUIRED)
-find_library(GNEISS_PROTOBUF_STATIC NAMES libprotobuf.a protobuf NAMES_PER_DIR REQUIRED)
+if(GNEISS_CONDA)  # with Abseil
+  find_package(protobuf CONFIG REQUIRED)
+  set(GNEISS_PROTOBUF protobuf::libprotobuf)
+  set(GNEISS_PROTOBUF_STATIC protobuf::libprotobuf)
+  add_link_options(LINKER:--as-needed)
+else()
+  find_library(GNEISS_PROTOBUF protobuf REQUIRED)
+  find_library(GNEISS_PROTOBUF_STATIC NAMES libprotobuf.a protobuf NAMES_PER_DIR REQUIRED)
+endif()
 if(GNEISS_TESTS)
   find_package(GTest REQUIRED)
   find_package(benchmark REQUIRED)

@@ -15,16 +15,15 @@ function(gneiss_use_headers target kind deps)
   elseif("${target};${deps}" MATCHES "gneiss_engine")
     string(APPEND owner _with_engine)
   endif()
-  if(GNEISS_UNITY STREQUAL "large" AND target MATCHES "^gneiss_(engine|engine_cold|server|embed)$"
+  if(GNEISS_UNITY STREQUAL "large"
+     AND target MATCHES "^gneiss_(engine|engine_cold|server|embed|proxy|replica_check)$"
      AND NOT owner MATCHES "cold_libraries_with_server")
-    set(owner gneiss_headers_of_${kind})  # a larger one would have only this user
+    set(owner gneiss_headers_of_${kind})  # a larger one would not pay in the first build
   endif()
   if(NOT TARGET ${owner})
     return()
   endif()
   target_precompile_headers(${target} REUSE_FROM ${owner})
-  # Clang forgets there that a header has silenced this for itself.
-  target_compile_options(${target} PRIVATE -Wno-deprecated-declarations)
   gneiss_compile_as(${target} ${kind})
 endfunction()
 
@@ -33,6 +32,8 @@ endfunction()
 function(gneiss_compile_as target kind)
   set_target_properties(${target} PROPERTIES POSITION_INDEPENDENT_CODE OFF)
   target_compile_options(${target} PRIVATE -fPIC)
+  # For their macros.
+  target_link_libraries(${target} PRIVATE glog::glog $<$<STREQUAL:${kind},tests>:GTest::gmock>)
   if(CMAKE_BUILD_TYPE STREQUAL "Release" AND
      (kind STREQUAL "tests" OR (kind STREQUAL "cold_libraries" AND NOT GNEISS_OPTIMIZE_ALL)))
     target_compile_options(${target} PRIVATE -O0)
@@ -44,7 +45,7 @@ if(NOT CMAKE_UNITY_BUILD)
   return()
 endif()
 
-# Clang refuses compiled headers when one of them has changed, and an upgraded package may bring
+# Compiled headers are outdated when one of them has changed, but an upgraded package may bring
 # files that are older than the build. So all of them include an empty file, which is touched when a
 # development package was upgraded or removed. Installing another package recompiles nothing.
 set(packages_stamp ${PROJECT_BINARY_DIR}/installed_packages.h)
@@ -70,10 +71,7 @@ function(gneiss_compile_headers name kind)
   set(source ${PROJECT_BINARY_DIR}/${name}.cc)
   file(CONFIGURE OUTPUT ${source} CONTENT "")
   add_library(${name} OBJECT EXCLUDE_FROM_ALL ${source})
-  target_link_libraries(${name} PRIVATE glog::glog $<$<STREQUAL:${kind},tests>:GTest::gmock>)
   target_precompile_headers(${name} PRIVATE ${packages_stamp} ${ARGN})
-  target_compile_options(${name} PRIVATE
-    "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")  # for ccache
   gneiss_compile_as(${name} ${kind})
   if(name MATCHES "_with_server$")
     target_compile_definitions(${name} PRIVATE ${GNEISS_ASIO_DEFINITIONS})
@@ -84,7 +82,7 @@ endfunction()
 
 # Our own ones are those that a quarter or more of the compilations read anyway.
 set(common_headers
-  <algorithm> <array> <atomic> <charconv> <chrono> <condition_variable> <deque> <expected>
+  <algorithm> <array> <atomic> <charconv> <chrono> <deque> <expected>
   <filesystem> <fstream> <functional> <list> <map> <memory> <optional> <random>
   <set> <span> <sstream>
   <string> <string_view> <thread> <unordered_map> <unordered_set> <utility> <variant> <vector>

@@ -34,7 +34,8 @@ if(NOT DEFINED CMAKE_UNITY_BUILD AND CMAKE_BUILD_TYPE STREQUAL "Release")
   set(CMAKE_UNITY_BUILD ON)  # as the release preset
   set(CMAKE_UNITY_BUILD_BATCH_SIZE 10)
 endif()
-set(CMAKE_CXX_FLAGS_RELEASE -O2)  # stack traces have names; CXXFLAGS=-g1 adds lines
+# Stack traces have names; CXXFLAGS=-g1 adds lines. libstdc++ would assert in the cold libraries alone.
+set(CMAKE_CXX_FLAGS_RELEASE "-O2 -D_GLIBCXX_NO_ASSERTIONS")
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g")
 
 find_program(GNEISS_CCACHE ccache)
@@ -44,14 +45,17 @@ if(GNEISS_CCACHE)
     env CCACHE_SLOPPINESS=pch_defines,time_macros ${GNEISS_CCACHE})
 endif()
 
-if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  add_compile_options(
-    -Wall -Wextra -Wshadow -Wconversion -Wnon-virtual-dtor -Wthread-safety
-    -Werror=unused-result -Werror=switch -Werror=return-type -Werror=thread-safety)
-else()
-  # The others misfire in unity files, and in std::optional and std::string.
-  add_compile_options(-Wall -Werror=switch
-    -Wno-subobject-linkage -Wno-maybe-uninitialized -Wno-array-bounds)
+# check_cpp.py adds clang's warnings and its thread-safety analysis.
+add_compile_options(-Wall -Werror=unused-result -Werror=switch -Werror=return-type -Winvalid-pch)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # They misfire in unity files, in std::optional and std::string, and in Asio's coroutines.
+  add_compile_options(-Wno-subobject-linkage -Wno-maybe-uninitialized -Wno-array-bounds
+    -Wno-mismatched-new-delete)
+  # Or else position-independent code inlines no function that another library could replace.
+  add_compile_options(-fno-semantic-interposition)
+  # Each compiles a few percent faster.
+  add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-ffold-simple-inlines>
+    $<$<STREQUAL:${GNEISS_UNITY},large>:--param=ggc-min-heapsize=1500000>)
 endif()
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
   add_compile_options(-fsigned-char -ffp-contract=off)  # as on x86-64, where CI runs
@@ -60,20 +64,16 @@ if(GNEISS_WERROR)
   add_compile_options(-Werror)
 endif()
 add_compile_options(-ffunction-sections -fdata-sections)  # libgneiss.so drops what it does not use
-include(CheckLinkerFlag)
-string(REGEX MATCH "^[0-9]+" compiler_major ${CMAKE_CXX_COMPILER_VERSION})
-foreach(linker lld-${compiler_major} lld)  # or else the system's, which is slower
-  string(MAKE_C_IDENTIFIER GNEISS_HAS_${linker} found)
-  check_linker_flag(CXX -fuse-ld=${linker} ${found})
-  if(${found})
-    add_link_options(-fuse-ld=${linker})
-    break()
-  endif()
-endforeach()
+if(NOT DEFINED CMAKE_LINKER_TYPE)
+  set(CMAKE_LINKER_TYPE MOLD)
+endif()
 if(GNEISS_SANITIZE)
   add_compile_options(-fsanitize=${GNEISS_SANITIZE} -fno-omit-frame-pointer
     -fno-sanitize-recover=all $<IF:$<BOOL:${GNEISS_SANITIZE_LINES}>,-g1,-g0>)
   add_link_options(-fsanitize=${GNEISS_SANITIZE})
+  if(NOT GNEISS_LIBFUZZER)  # a shared runtime would have to precede what tests preload
+    add_link_options(-static-libasan -static-libtsan -static-libubsan)
+  endif()
 endif()
 if(GNEISS_LIBFUZZER)
   add_compile_options(-fsanitize=fuzzer-no-link)  # coverage, which the fuzzers follow

@@ -1,6 +1,10 @@
 # `cmake --install`, and `make package`: a .deb and a tar.gz of the same programs.
 include(GNUInstallDirs)
 
+gneiss_find_runtime_in("../lib/gneiss;../${CMAKE_INSTALL_LIBDIR}/gneiss"
+  gneiss gneiss-tools gneiss-ldb gneiss-sst-dump)
+gneiss_find_runtime_in(gneiss gneiss_embed gneiss_rocksdb_plugin)
+gneiss_find_runtime_in(. gneiss_plugin_part)
 install(TARGETS gneiss gneiss-tools gneiss-ldb gneiss-sst-dump RUNTIME COMPONENT programs)
 # kafka-topics.sh and the others; it knows their names itself.
 install(CODE "
@@ -14,13 +18,16 @@ install(TARGETS gneiss_plugin_part
   LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR}/gneiss COMPONENT programs)
 if(TARGET gneiss_raft)
   set(notices ${PROJECT_BINARY_DIR}/THIRD_PARTY_NOTICES)
-  if(GNEISS_CONDA)
-    set(go_and_module ${GNEISS_CONDA}/bin/go ${PROJECT_BINARY_DIR}/raft-module)
+  if(NOT GNEISS_CONDA)  # for which vendor.py collects the licences
+    set(of_cxx COMMAND ${PROJECT_SOURCE_DIR}/packaging/cxx_notices.sh >> ${notices}.new)
   endif()
   add_custom_command(OUTPUT ${notices}
-    COMMAND ${PROJECT_SOURCE_DIR}/packaging/go_notices.sh ${go_and_module} > ${notices}.new
+    COMMAND ${PROJECT_SOURCE_DIR}/packaging/go_notices.sh ${GNEISS_GO_COMMAND} > ${notices}.new
+    ${of_cxx}
     COMMAND ${CMAKE_COMMAND} -E rename ${notices}.new ${notices}
-    DEPENDS packaging/go_notices.sh gneiss_raft ${GNEISS_RAFT_LIBRARY})
+    DEPENDS packaging/go_notices.sh packaging/cxx_notices.sh gneiss_raft ${GNEISS_RAFT_LIBRARY}
+    WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}/server/cluster/raft/go
+    VERBATIM)
   add_custom_target(go_notices ALL DEPENDS ${notices})
   # Not in CMAKE_INSTALL_LIBDIR: gneiss looks in ../lib/gneiss on every architecture.
   install(FILES ${GNEISS_RAFT_LIBRARY} DESTINATION lib/gneiss COMPONENT programs)
@@ -57,8 +64,8 @@ set(CPACK_PROJECT_CONFIG_FILE "${PROJECT_SOURCE_DIR}/cmake/GneissPackageParts.cm
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_PACKAGE_DEPENDS "ca-certificates, passwd")
-set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "libcurl4, libexpat1, libgssapi-krb5-2")  # S3 and Kerberos
+set(CPACK_DEBIAN_PACKAGE_DEPENDS "ca-certificates, libcurl4, passwd")
+set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "libexpat1, libgssapi-krb5-2")  # S3 and Kerberos
 if(GNEISS_CROSS_ARCH)
   set(CPACK_SYSTEM_NAME Linux-${CMAKE_SYSTEM_PROCESSOR})
   set(CPACK_DEBIAN_PACKAGE_ARCHITECTURE ${GNEISS_CROSS_ARCH})

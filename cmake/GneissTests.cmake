@@ -20,6 +20,7 @@ function(gneiss_test_library name)
   add_library(${name} STATIC ${ARG_SOURCES})
   target_link_libraries(${name} PUBLIC ${ARG_DEPS})
   set_target_properties(${name} PROPERTIES UNITY_BUILD_BATCH_SIZE ${GNEISS_TEST_BATCH_SIZE})
+  target_compile_options(${name} PRIVATE -Wno-dangling-else)  # GoogleTest's macros guard against it
   gneiss_use_headers(${name} tests "${ARG_DEPS}")
 endfunction()
 
@@ -139,6 +140,7 @@ function(gneiss_add_test_programs)
     set(folder ${PROJECT_BINARY_DIR}/gen/${program})
     file(CONFIGURE OUTPUT ${folder}/entries.cc
       CONTENT "extern const char* const kEntryOfSource[][2] = {\n${ENTRIES}{}};\n")
+    set_source_files_properties(${folder}/entries.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
     list(SORT SOURCES)  # neighbours instantiate the same templates
     if(CMAKE_UNITY_BUILD)
       gneiss_join_tests(SOURCES ${folder})

@@ -13,7 +13,7 @@ import unittest
 HERE = pathlib.Path(__file__).resolve().parent
 GIB = 1 << 30
 PROJECT = """\
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(small NONE)
 add_custom_command(OUTPUT bin/gneiss-tool DEPENDS tool
   COMMAND install ../tool bin/gneiss-tool)
@@ -47,7 +47,7 @@ class JobsTest(FolderCase):
         return int(done.stdout)
 
     def test_processors_and_memory_both_bound_the_jobs(self) -> None:
-        self.assertEqual([self.jobs(64), self.jobs(4)], [16, 2])
+        self.assertEqual([self.jobs(64), self.jobs(8)], [16, 2])
         self.assertEqual(self.advice, "")
 
     def test_too_little_memory_gets_one_job_and_advice(self) -> None:
@@ -59,14 +59,14 @@ class JobsTest(FolderCase):
         self.write("sys/fs/cgroup/a/b/cpu.max", "max 100000")
         self.write("sys/fs/cgroup/a/cpu.max", "250000 100000")
         self.assertEqual(self.jobs(64, "0::/a/b"), 3)
-        self.write("sys/fs/cgroup/memory.max", 4 * GIB)
+        self.write("sys/fs/cgroup/memory.max", 8 * GIB)
         self.assertEqual(self.jobs(64, "0::/a/b"), 2)
 
     def test_a_container_with_cgroups_v1_sees_its_group_at_the_root(self) -> None:
         groups = "4:memory:/docker/1\n2:cpu,cpuacct:/docker/1"
         self.write("sys/fs/cgroup/cpu,cpuacct/cpu.cfs_period_us", 100000)
         self.write("sys/fs/cgroup/cpu,cpuacct/cpu.cfs_quota_us", -1)
-        self.write("sys/fs/cgroup/memory/memory.limit_in_bytes", 4 * GIB)
+        self.write("sys/fs/cgroup/memory/memory.limit_in_bytes", 8 * GIB)
         self.assertEqual(self.jobs(64, groups), 2)
         self.write("sys/fs/cgroup/cpu,cpuacct/cpu.cfs_quota_us", 50000)
         self.assertEqual(self.jobs(64, groups), 1)

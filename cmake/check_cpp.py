@@ -3,19 +3,19 @@
 """check_cpp.py --build_dir=DIR TASK...: our C++ by .clang-format and .clang-tidy.
 
     lint    clang-format would change nothing
-    tidy    clang-tidy finds no fault in what DIR was built from
+    tidy    clang-tidy, clang's warnings and its thread-safety analysis find no fault in what DIR
+            was built from
 
-Nearly all of clang-tidy's time goes into the headers of libraries, so it reads many sources as one.
-That some names are there twice then is no fault. But clang passes over what it does not understand
-for that, such as the second class of a name, so such sources are read once more without the others.
-Those of which nothing was compiled since their last good check are left out.
+Much of the time goes into headers, so it reads the sources of one unity file as one. Those of which
+nothing was compiled since their last good check are left out.
 
 With --since=COMMIT, which must have passed, it reads only the sources that differ from that commit,
-and one that includes each header that differs. It reads all if .clang-tidy differs, or if git does
-not have the commit.
+one that includes each header that differs, and all that include one whose locking rules differ.
+It reads all if .clang-tidy differs, or if git does not have the commit.
 """
 
 import argparse
+import dataclasses
 import functools
 import json
 import os
@@ -29,118 +29,122 @@ import threading
 import time
 from collections.abc import Collection
 from concurrent.futures import ThreadPoolExecutor
+from itertools import pairwise
+
+import join_tests
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 FOLDERS = ("protocol", "engine", "server", "bench", "compat-tests")
 SETTINGS = ROOT / ".clang-tidy"
-SOURCES_AT_ONCE = 60
+WARNINGS = "-Wall -Wextra -Wshadow -Wconversion -Wnon-virtual-dtor -Wthread-safety"
+LOCKING_RULE = "(GUARDED_BY|REQUIRES|EXCLUDES|ACQUIRE|RELEASE|CAPABILITY)[(]"
 HUGE_PAGES = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"}  # it walks a tree of gigabytes
-FINDING = re.compile(
-    r"^(?P<source>\S+):(?P<line>\d+):\d+: (warning|error): (?P<what>.*) \[(?P<check>[\w.,-]+)\]$"
-)
+FINDING = re.compile(r"^\S.*?:\d+:\d+: (?:warning|error): .*$", re.MULTILINE)
 
 
 def check_form() -> bool:
     files = [path for folder in FOLDERS for path in (ROOT / folder).rglob("*.*")]
     sources = sorted(path for path in files if path.suffix in {".cc", ".h"})
-    command = ["clang-format-19", "--dry-run", "--Werror", *map(str, sources)]
+    command = ["clang-format-22", "--dry-run", "--Werror", *map(str, sources)]
     return subprocess.run(command, cwd=ROOT, check=False).returncode == 0
 
 
-class Compiled:
-    """What the build has compiled: our sources, each with its newest object, and the flags."""
+@dataclasses.dataclass
+class Unit:
+    """Our sources in one object file."""
 
-    def __init__(self, build_dir: pathlib.Path) -> None:
-        self.objects: dict[str, float] = {}
-        self.flags: dict[str, str] = {}  # by macro or folder: the first one holds
-        for entry in json.loads((build_dir / "compile_commands.json").read_text()):
-            if not entry["file"].endswith((".cc", ".cxx")):
-                continue
-            words = shlex.split(entry["command"])
-            built = pathlib.Path(entry["directory"], words[words.index("-o") + 1])
-            if not built.exists():
-                continue
-            for word in words:
-                if word.startswith(("-D", "-I", "-std=")):
-                    self.flags.setdefault(word.partition("=")[0], word)
-            for source in self._sources(pathlib.Path(entry["file"])):
-                if pathlib.Path(source).is_relative_to(build_dir):
-                    continue  # generated
-                newest = max(built.stat().st_mtime, self.objects.get(source, 0))
-                self.objects[source] = newest
+    sources: list[str]
+    flags: list[str]
+    compiled_at: float
+    joins_tests: bool
 
-    @staticmethod
-    def _sources(path: pathlib.Path) -> list[str]:
-        joined = path.name.startswith("unity_")
-        return (
-            re.findall(r'#(?:include|line 1) "(/.+)"', path.read_text()) if joined else [str(path)]
+
+@functools.cache
+def standard_library_flags(compiler: str) -> list[str]:
+    """They give clang the headers that this GCC has."""
+    libgcc, sysroot = (
+        subprocess.check_output([compiler, f"-print-{what}"], text=True).strip()
+        for what in ("libgcc-file-name", "sysroot")
+    )
+    return [f"--gcc-install-dir={pathlib.Path(libgcc).parent}", f"--sysroot={sysroot or '/'}"]
+
+
+def compiled_units(build_dir: pathlib.Path) -> list[Unit]:
+    """A source that several targets compile is in only one of them."""
+    units, seen = [], set[str]()
+    for entry in json.loads((build_dir / "compile_commands.json").read_text()):
+        file, words = pathlib.Path(entry["file"]), shlex.split(entry["command"])
+        built = pathlib.Path(entry["directory"], words[words.index("-o") + 1])
+        if file.suffix not in {".cc", ".cxx"} or not built.exists():
+            continue
+        is_joined = file.name.startswith("unity_")
+        names = re.findall(r'#(?:include|line 1) "(/.+)"', file.read_text()) if is_joined else []
+        sources = [
+            one
+            for one in names or [str(file)]
+            if one not in seen and not pathlib.Path(one).is_relative_to(build_dir)
+        ]
+        seen.update(sources)
+        flags = [word for word in words if word.startswith(("-D", "-I", "-std="))]
+        flags += [f"-isystem{word}" for last, word in pairwise(words) if last == "-isystem"]
+        flags += standard_library_flags(words[0])
+        units.append(
+            Unit(sources, flags, built.stat().st_mtime, is_joined and file.suffix == ".cc")
         )
-
-
-def hides_code(finding: re.Match[str]) -> bool:
-    """Whether clang has passed over more than a name. It reads a function's second body, too."""
-    if finding["check"] != "clang-diagnostic-error":
-        return False
-    if not finding["what"].startswith("redefinition of"):
-        return True
-    lines = pathlib.Path(finding["source"]).read_text().splitlines()
-    return lines[int(finding["line"]) - 1].startswith(("class ", "struct ", "enum "))
+    return units
 
 
 class Reader:
     """Lets clang-tidy read sources, and remembers when it found no fault in them."""
 
-    def __init__(self, folder: pathlib.Path, flags: list[str]) -> None:
+    def __init__(self, folder: pathlib.Path) -> None:
         folder.mkdir(exist_ok=True)
         self.folder = folder
-        self.flags = flags
         self.good = folder / "good.json"
         fresh = self.good.exists() and self.good.stat().st_mtime > SETTINGS.stat().st_mtime
         self.good_at: dict[str, float] = json.loads(self.good.read_text()) if fresh else {}
         self.lock = threading.Lock()
 
-    def check(self, sources: list[str]) -> bool:
+    def check(self, unit: Unit) -> bool:
         began = time.time()  # what is compiled meanwhile is due again
-        if not self._read(sources):
-            return False
+        with tempfile.TemporaryDirectory(dir=self.folder) as scratch:
+            if not self._read(unit, scratch):
+                return False
         with self.lock:
-            self.good_at.update(dict.fromkeys(sources, began))
+            self.good_at.update(dict.fromkeys(unit.sources, began))
             self.good.write_text(json.dumps(self.good_at, indent=0))
         return True
 
-    def _read(self, sources: list[str]) -> bool:
-        with tempfile.NamedTemporaryFile("w", dir=self.folder, suffix=".cc") as joined:
-            joined.writelines(f'#include "{source}"\n' for source in sources)
-            joined.flush()
-            command = ["clang-tidy-19", "--quiet", f"--config-file={SETTINGS}", joined.name, "--"]
-            done = subprocess.run(
-                [*command, *self.flags, "-ferror-limit=0"],
-                env={**os.environ, **HUGE_PAGES},
-                capture_output=True,
-                text=True,
-                check=False,
-            )
-        findings = [match for line in done.stdout.splitlines() if (match := FINDING.match(line))]
-        if done.returncode != 0 and (done.returncode < 0 or not findings):
+    @staticmethod
+    def _read(unit: Unit, scratch: str) -> bool:
+        prefix = scratch if unit.joins_tests else ""
+        for source in unit.sources if prefix else ():
+            copy = pathlib.Path(prefix + source)
+            copy.parent.mkdir(parents=True, exist_ok=True)
+            copy.write_text(join_tests.with_own_namespace(pathlib.Path(source)))
+        joined = pathlib.Path(scratch, "joined.cc")
+        joined.write_text("".join(f'#include "{prefix}{source}"\n' for source in unit.sources))
+        command = ["clang-tidy-22", "--quiet", f"--config-file={SETTINGS}", str(joined), "--"]
+        done = subprocess.run(
+            [*command, *unit.flags, *WARNINGS.split()],
+            env={**os.environ, **HUGE_PAGES},
+            capture_output=True,
+            text=True,
+            check=False,
+        )
+        findings = FINDING.findall(done.stdout)
+        for finding in findings:
+            print(finding.removeprefix(prefix), flush=True)
+        if done.returncode != 0 and not findings:
             print(f"clang-tidy ended with {done.returncode}: {done.stderr}", flush=True)
-            return False
-        ours = [one for one in findings if not one["check"].startswith("clang-diagnostic")]
-        for finding in ours:
-            print(finding[0], flush=True)
-        hidden = [one for one in findings if hides_code(one)]
-        passed_over = {one["source"] for one in hidden}
-        again = [source for source in sources if source in passed_over]
-        if len(again) == len(sources):  # the first of a name is read, so there is another cause
-            print(f"clang cannot read it: {hidden[0][0]}", flush=True)
-            return False
-        return (not again or self._read(again)) and not ours
+        return done.returncode == 0 and not findings
 
 
-def changed_files(commit: str) -> set[str] | None:
+def changed_files(commit: str, *filters: str) -> set[str] | None:
     """Those of the working tree, new ones too. None if that is unknown."""
     names = []
     for arguments in (
-        ["diff", "-z", "--name-only", "--relative", "--diff-filter=d", commit, "--"],
+        ["diff", "-z", "--name-only", "--relative", "--diff-filter=d", *filters, commit, "--"],
         ["ls-files", "-z", "--others", "--exclude-standard"],
     ):
         done = subprocess.run(["git", *arguments], cwd=ROOT, capture_output=True, check=False)
@@ -172,24 +176,32 @@ def affected_sources(sources: Collection[str], commit: str) -> Collection[str]:
     if changed is None or str(ROOT / SETTINGS.name) in changed:
         return sources
     stems = {path.rpartition(".")[0] for path in changed}
+    new_rules = changed_files(commit, "-G", LOCKING_RULE) or set()
     chosen = []
     # Changed sources come first, then those of changed headers.
     for source in sorted(sources, key=lambda s: (s not in changed, s[:-3] not in stems, s)):
-        if covered := changed & included_files(os.path.normpath(source)):
+        included = included_files(os.path.normpath(source))
+        if covered := (changed | new_rules) & included:
             chosen.append(source)
             changed -= covered
     return chosen
 
 
 def check_tidy(build_dir: pathlib.Path, jobs: int, since: str | None = None) -> bool:
-    compiled = Compiled(build_dir)
-    reader = Reader(build_dir / "tidy", list(compiled.flags.values()))
-    sources = affected_sources(compiled.objects, since) if since else compiled.objects
-    due = sorted(one for one in sources if compiled.objects[one] > reader.good_at.get(one, 0))
-    print(f"{len(due)} of {len(compiled.objects)} sources have to be checked", flush=True)
-    groups = [due[i : i + SOURCES_AT_ONCE] for i in range(0, len(due), SOURCES_AT_ONCE)]
+    units, reader = compiled_units(build_dir), Reader(build_dir / "tidy")
+    sources = [source for unit in units for source in unit.sources]
+    affected = set(affected_sources(sources, since) if since else sources)
+    for unit in units:
+        unit.sources = [
+            one
+            for one in unit.sources
+            if one in affected and unit.compiled_at > reader.good_at.get(one, 0)
+        ]
+    due = sorted((unit for unit in units if unit.sources), key=lambda unit: -len(unit.sources))
+    count = sum(len(unit.sources) for unit in due)
+    print(f"{count} of {len(sources)} sources have to be checked", flush=True)
     with ThreadPoolExecutor(jobs) as pool:
-        return all(list(pool.map(reader.check, groups)))
+        return all(list(pool.map(reader.check, due)))
 
 
 def main() -> int:

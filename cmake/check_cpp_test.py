@@ -6,6 +6,7 @@ import contextlib
 import io
 import json
 import pathlib
+import shlex
 import subprocess
 import sys
 import tempfile
@@ -16,12 +17,16 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 import check_cpp
 
-SOUND = """
-namespace {{
-constexpr int kLocal = {0};
-int Value() {{ return kLocal; }}
-}}  // namespace
-int Value{0}() {{ return Value(); }}
+REPOSITORY = check_cpp.ROOT
+COUNT = 5
+SOUND = "int Value{0}() {{ return {0}; }}\n"
+TEST = "namespace {{\n[[maybe_unused]] const int kLocal = 1;\n{0}}}  // namespace\n"
+LOCKED = """#pragma once
+#include "protocol/base/mutex.h"
+struct Counter {{
+  gneiss::Mutex mutex;
+  int count {0};
+}};
 """
 FAULTY = "const int& Same(const int& value) { return value; }\n"
 FAULT = "bugprone-return-const-ref-from-parameter"
@@ -29,23 +34,25 @@ FAULT = "bugprone-return-const-ref-from-parameter"
 
 class CheckTidy(unittest.TestCase):
     def setUp(self):
-        root = tempfile.TemporaryDirectory()
+        root = tempfile.TemporaryDirectory(suffix=" x")
         self.addCleanup(root.cleanup)
         self.sources = pathlib.Path(root.name, "server")
         self.build_dir = pathlib.Path(root.name, "build")
         self.sources.mkdir()
         self.build_dir.mkdir()
-        entries = []
-        for number in range(10, 10 + check_cpp.SOURCES_AT_ONCE):
-            source = self.sources / f"{number}.cc"
-            source.write_text(SOUND.format(number))
-            command = f"clang++-19 -std=c++23 -o {number}.o -c {source}"
-            entries.append(
-                {"directory": str(self.build_dir), "command": command, "file": str(source)}
-            )
-            (self.build_dir / f"{number}.o").touch()
-        (self.build_dir / "compile_commands.json").write_text(json.dumps(entries))
-        self.last = source
+        self.compile([self.sources / f"{number}.cc" for number in range(10, 10 + COUNT)], "cxx")
+        for number in range(10, 10 + COUNT):
+            self.last = self.sources / f"{number}.cc"
+            self.last.write_text(SOUND.format(number))
+
+    def compile(self, sources: list[pathlib.Path], suffix: str) -> None:
+        """As CMake joins sources with the suffix cxx, and join_tests.py with cc."""
+        unity = self.build_dir / f"unity_0.{suffix}"
+        unity.write_text("".join(f'#include "{source}"\n' for source in sources))
+        command = shlex.join(["g++", "-std=c++23", f"-I{REPOSITORY}", "-o", "unity.o"])
+        entry = {"directory": str(self.build_dir), "command": command, "file": str(unity)}
+        (self.build_dir / "unity.o").touch()
+        (self.build_dir / "compile_commands.json").write_text(json.dumps([entry]))
 
     def check(self, since: str | None = None) -> tuple[bool, str]:
         printed = io.StringIO()
@@ -53,20 +60,32 @@ class CheckTidy(unittest.TestCase):
             good = check_cpp.check_tidy(self.build_dir, 1, since)
         return good, printed.getvalue()
 
-    def test_names_that_all_sources_have_hide_no_fault(self):
-        self.last.write_text(SOUND.format(99) + FAULTY)
+    def test_a_fault_is_found_at_its_line_in_tests_that_share_names(self) -> None:
+        first, second = self.sources / "a_test.cc", self.sources / "b_test.cc"
+        first.write_text(TEST.format(""))
+        second.write_text(TEST.format(f"[[maybe_unused]] {FAULTY}"))
+        self.compile([first, second], "cc")
         good, printed = self.check()
         self.assertFalse(good)
-        self.assertIn(f"{self.last}:", printed)
-        self.assertIn(FAULT, printed)
+        self.assertRegex(printed, rf"checked\n{second}:3:.*{FAULT}.\n\Z")
 
-    def test_nor_do_classes_of_one_name(self):
-        first = self.sources / "10.cc"
-        first.write_text("struct Local { int in_first = 1; };")
-        self.last.write_text(f"struct Local {{ {FAULTY} }}; int in_last = Local().in_last;")
+    def test_clangs_warnings_are_faults(self) -> None:
+        self.last.write_text("int Narrow(long wide) { return wide; }")
         good, printed = self.check()
         self.assertFalse(good)
-        self.assertIn(FAULT, printed)
+        self.assertIn("shorten-64-to-32", printed)
+
+    def test_a_new_locking_rule_is_checked_in_unchanged_sources(self) -> None:
+        header = self.sources / "counter.h"
+        header.write_text(LOCKED.format(""))
+        (self.sources / "10.cc").write_text('#include "counter.h"\n')
+        (self.sources / "outer.h").write_text('#include "counter.h"\n')
+        self.last.write_text('#include "outer.h"\nint Read(Counter& c) { return c.count; }')
+        self.commit()
+        header.write_text(LOCKED.format("GUARDED_BY(mutex)"))
+        good, printed = self.check("HEAD")
+        self.assertFalse(good)
+        self.assertIn("requires holding mutex", printed)
 
     def test_what_was_not_compiled_since_a_good_check_is_left_out(self):
         self.assertTrue(self.check()[0])
@@ -96,12 +115,12 @@ class CheckTidy(unittest.TestCase):
 
     def test_it_reads_all_if_the_commit_is_unknown(self) -> None:
         self.commit()
-        self.assertTrue(self.check("0" * 40)[1].startswith(f"{check_cpp.SOURCES_AT_ONCE} of "))
+        self.assertTrue(self.check("0" * 40)[1].startswith(f"{COUNT} of "))
 
     def test_it_reads_all_if_the_checks_have_changed(self) -> None:
         self.commit()
         (self.sources.parent / ".clang-tidy").touch()
-        self.assertTrue(self.check("HEAD")[1].startswith(f"{check_cpp.SOURCES_AT_ONCE} of "))
+        self.assertTrue(self.check("HEAD")[1].startswith(f"{COUNT} of "))
 
 
 if __name__ == "__main__":

@@ -13,15 +13,17 @@ import sys
 UNNAMED_NAMESPACE = re.compile(r"^(namespace \{$.*?^\})  // namespace$", re.MULTILINE | re.DOTALL)
 
 
+def with_own_namespace(source: pathlib.Path) -> str:
+    text = source.read_text(encoding="utf-8")
+    if not source.stem.endswith("_test"):
+        return text
+    return UNNAMED_NAMESPACE.sub(rf"namespace {source.parent.name}_{source.stem} {{ \1 }}", text)
+
+
 def main() -> None:
     output, *sources = map(pathlib.Path, sys.argv[1:])
-    with output.open("w", encoding="utf-8") as joined:
-        for source in sources:
-            text = source.read_text(encoding="utf-8")
-            if source.stem.endswith("_test"):
-                name = f"{source.parent.name}_{source.stem}"
-                text = UNNAMED_NAMESPACE.sub(rf"namespace {name} {{ \1 }}", text)
-            joined.write(f'#line 1 "{source}"\n{text}\n')
+    joined = "".join(f'#line 1 "{source}"\n{with_own_namespace(source)}\n' for source in sources)
+    output.write_text(joined, encoding="utf-8")
 
 
 if __name__ == "__main__":

@@ -36,7 +36,7 @@ BUILDS = [
     Step(
         "portable-tests",
         15,
-        "packaging/conda/install.sh build raft package test && "
+        "packaging/conda/install.sh compiler tools build raft package test && "
         f"{IN_CONDA} cmake -B build-portable -DGNEISS_TESTS=ON && "
         f"{IN_CONDA} cmake --build build-portable -j $(cmake/jobs.sh) "
         "--target all long_test_programs",

@@ -1,63 +1,52 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# install_deps.sh GROUP...: installs the packages of the groups below with apt. Of names that are
-# joined by "|" it takes one that is installed, or else the first that is offered. Does nothing, and
-# needs no root, when all are there or with DEPS=no.
-# Where apt cannot be used or lacks packages, and with DEPS=conda, it installs environment.yml
-# instead. The link build/conda then selects that for the build, until `make clean` or DEPS=apt.
-# After --list, it only prints the Debian packages that are installed.
+# install_deps.sh GROUP...: checks the tools on the PATH that the groups below need, and installs
+# their packages with apt. Of names that are joined by "|" it takes one that is installed, or else the
+# first that is offered. Does nothing, and needs no root, when all are there or with DEPS=no.
+# If a tool is too old, where apt cannot be used or lacks packages, and with DEPS=conda, it installs
+# environment.yml instead. The link build/conda then selects that for the build, until `make clean`
+# or DEPS=apt. After --list, it only prints the Debian packages that are installed.
 set -euo pipefail
 
 boost='libboost-url1.83-dev|libboost-url1.81-dev|libboost-url1.88-dev|libboost-url1.90-dev'  # and its headers
-jdk='openjdk-21-jdk-headless|openjdk-17-jdk-headless'
 build=(
-  ca-certificates ccache cmake git "$boost"
-  'libcurl4-openssl-dev|libcurl4-gnutls-dev' libexpat1-dev libkrb5-dev
+  binutils ca-certificates ccache git "$boost" libc6-dev
+  libcurl4-openssl-dev libexpat1-dev libkrb5-dev
   libgflags-dev libgoogle-glog-dev libprotobuf-dev libprotoc-dev libyaml-dev
   libisal-dev liblz4-dev libre2-dev librocksdb-dev libsnappy-dev libssl-dev
-  libzstd-dev make ninja-build pkg-config prometheus-cpp-dev python3 zlib1g-dev
+  libzstd-dev make mold ninja-build patchelf pkg-config prometheus-cpp-dev zlib1g-dev
 )
-case ${CXX:-} in
-  '') build+=('clang-19|clang-20|clang-21|clang-22' 'lld-19|lld-20|lld-21|lld-22') ;;
-  g++ | g++-?? | clang++ | clang++-??) command -v "$CXX" >/dev/null || build+=("${CXX/clang++/clang}") ;;
-esac
-# etcd's Raft library, for the controller quorum.
-raft=(golang-go golang-etcd-server-dev)
-# For .ci/with_jemalloc.sh.
-ci=(libjemalloc2)
+# The controller quorum needs only Go.
+raft=()
 # CPack finds out by them which packages a .deb depends on.
 package=(dpkg-dev file)
-# For the wheel and the jar.
-package+=(patchelf maven "$jdk")
 # Real clients and linters; libbz2 and friends come with librocksdb-dev.
 test=(
-  clang-format-19 clang-tidy-19 curl kcat libbenchmark-dev libgmock-dev libgtest-dev
-  librdkafka-dev maven "$jdk" procps python3-venv rocksdb-tools
+  clang-format-22 clang-tidy-22 curl kcat libbenchmark-dev libgmock-dev libgtest-dev
+  librdkafka-dev procps rocksdb-tools
 )
 # Not in `test`: the runtime needs the newest C library, whose upgrade recompiles everything.
-sanitizers=(libclang-rt-19-dev llvm-19)
+fuzz=(clang-22 libclang-rt-22-dev llvm-22)
 # A container engine, and a base image without a registry. crun refuses mixed cgroup versions.
 containers=(aardvark-dns buildah conmon iptables mmdebstrap netavark podman runc)
 # For the console's browser tests.
 long=(chromium chromium-driver)
 # For the network namespace of Kafka's own tests.
 long+=(iproute2)
-# For the C++ program of docs/clients.md.
-long+=(g++)
+# For Kafka 2.8's broker, whose SASL fails on Java 23 and later.
+long+=(default-jre-headless)
 # A KDC and kinit, and GSSAPI for librdkafka.
 long+=(krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit)
 # Tunnels to upstream, and the PROXY protocol.
 long+=(haproxy openssh-client tinyproxy-bin)
 # File systems on loop devices.
 long+=(e2fsprogs mount xfsprogs)
-# For KafkaJS and Biome. Node from elsewhere serves as well, and Debian's npm conflicts with some.
+# Biome needs only Node.js.
 gate=()
-command -v npm >/dev/null || gate+=(nodejs npm)
-long+=("${gate[@]}")
 # For docs/recipes.md. Not in `long`, because syslog-ng replaces the machine's syslog daemon.
 recipes=(postgresql syslog-ng-mod-rdkafka)
 # To cross-compile, and to run the result.
-arm64=(binutils-aarch64-linux-gnu clang-19 lld-19 qemu-user)
+arm64=(binutils-aarch64-linux-gnu clang-22 lld-22 qemu-user)
 
 only_lists=false
 if [ "${1:-}" = --list ]; then only_lists=true && shift; fi
@@ -95,7 +84,7 @@ forget_configuration() { rm -rf "$build_dir"/{CMakeCache.txt,CMakeFiles,conda,ro
 
 # Only apt has the other groups; the tests that need them are skipped without.
 use_conda() {
-  "$here/conda/install.sh" build "${groups[@]}" || return
+  "$here/conda/install.sh" compiler tools build "${groups[@]}" || return
   if [ ! -L "$build_dir/conda" ]; then
     forget_configuration
     mkdir -p "$build_dir"
@@ -111,6 +100,32 @@ case $deps in
   no) exit 0 ;;
   *) echo "DEPS=$DEPS is invalid: it must be yes, apt, conda or no" >&2 && exit 1 ;;
 esac
+
+# lacks NAME VERSION COMMAND...: says so if the first version that the command prints is older.
+lacks() {
+  local found=none
+  [[ ! $("${@:3}" 2>/dev/null) =~ [0-9]+(\.[0-9]+)* ]] || found=${BASH_REMATCH[0]}
+  [ "$found" != none ] && printf '%s\n' "$2" "$found" | sort -CV || printf '%s' "$1 $2 (found $found), "
+}
+too_old=$(for group in "${groups[@]}"; do
+  case $group in
+    build)
+      lacks GCC 16 ${CXX:-g++} -dumpfullversion
+      lacks CMake 4.4 cmake --version
+      lacks Python 3.14 python3 --version
+      ;;
+    raft) lacks Go 1.27 go -C "$here/../server/cluster/raft/go" env GOVERSION ;;
+    package) lacks Java 25 javac --version && lacks Maven 3.10 mvn --batch-mode --version ;;
+    gate | long) lacks Node.js 26 node --version ;;
+  esac
+done)
+if [ -n "$too_old" ]; then
+  why="The PATH lacks ${too_old%, }."
+  if [[ $deps = apt || " $* " =~ \ (long|fuzz|arm64|containers|recipes)\  ]]; then  # only apt has them
+    echo "$why packaging/conda/toolchain.sh installs them (docs/building.md)." >&2 && exit 1
+  fi
+  WHY=$why use_conda || exit 1
+fi
 
 missing=()
 for names in "${wanted[@]}"; do
@@ -129,7 +144,7 @@ fail() {
 without_apt() {
   local name conda_helps=false
   for name in "${missing[@]}"; do
-    [[ " ${build[*]} ${raft[*]} ${package[*]} ${test[*]} " != *" $name "* ]] || conda_helps=true
+    [[ " ${build[*]} ${package[*]} ${test[*]} " != *" $name "* ]] || conda_helps=true
   done
   if [ "$deps" = yes ] && $conda_helps; then
     WHY="$1" use_conda || [ $? -eq 3 ] || exit 1

@@ -3,6 +3,7 @@
 """install_deps.sh on machines whose PATH has nothing but the scripts of a test."""
 
 import pathlib
+import re
 import shutil
 import subprocess
 import tempfile
@@ -15,6 +16,9 @@ DEBIAN = {
     "dpkg_query": "exit 1",
     "apt_cache": "echo Candidate: 1",
     "apt_get": 'echo "ran $*"',
+    "g++": "echo 16.2.0",
+    "cmake": "echo cmake version 4.10.1",
+    "python3": "echo Python 3.15.0",
 }
 CONDA = 'echo "${0##*/} $*"; mkdir -p "$5/conda-meta"'
 
@@ -36,7 +40,7 @@ class InstallDepsTest(unittest.TestCase):
                 program = folder / name.replace("_", "-")
                 program.write_text(f"#!/bin/sh\n{script}\n")
                 program.chmod(0o755)
-        for name in ("dirname", "ln", "mkdir", "realpath", "rm"):
+        for name in ("dirname", "ln", "mkdir", "realpath", "rm", "sort"):
             (folder / name).symlink_to(str(shutil.which(name)))
         done = subprocess.run(
             [self.checkout / "packaging/install_deps.sh", *groups.split()],
@@ -50,7 +54,7 @@ class InstallDepsTest(unittest.TestCase):
 
     def test_the_tests_do_not_need_the_package_that_upgrades_the_c_library(self) -> None:
         output = self.install(0)
-        self.assertRegex(output, "ran install .* librocksdb-dev .* clang-19 ")
+        self.assertRegex(output, "ran install .* librocksdb-dev .* clang-tidy-22 ")
         self.assertNotIn("libclang-rt", output)
 
     def test_without_root_it_prints_the_command(self) -> None:
@@ -87,9 +91,41 @@ class InstallDepsTest(unittest.TestCase):
                 self.assertTrue((self.checkout / "build/conda/conda-meta").is_dir())
 
     def test_conda_does_not_take_over_for_packages_that_it_lacks(self) -> None:
-        output = self.install(1, "", "sanitizers", id="echo 1000", micromamba=CONDA)
+        output = self.install(1, "", "fuzz", id="echo 1000", micromamba=CONDA)
         self.assertIn("apt-get satisfy", output)
         self.assertFalse((self.checkout / "build").exists())
+
+    def test_one_line_names_all_tools_that_are_too_old(self) -> None:
+        old = {"g++": "echo 12.2.0", "javac": "echo javac 17.0.2", "mvn": "echo Maven 3.10.0"}
+        lacks = (
+            "The PATH lacks GCC 16 (found 12.2.0), Go 1.27 (found none), Java 25 (found 17.0.2)."
+        )
+        for deps, more in (("apt", ""), ("", " fuzz")):
+            output = self.install(1, deps, "build raft package" + more, micromamba=CONDA, **old)
+            self.assertRegex(output, rf"\A{re.escape(lacks)} \S+toolchain.sh .*\n\Z")
+        advice = " Install micromamba, mamba or conda, and run this command again.\n"
+        self.assertEqual(self.install(1, "", "build raft package", **old), lacks + advice)
+
+    def test_conda_takes_over_from_a_tool_that_is_too_old(self) -> None:
+        output = self.install(0, cmake="echo cmake version 3.25.1", micromamba=CONDA)
+        self.assertRegex(output, "lacks CMake 4.4 .* gxx=16.* cmake=4")
+        self.assertNotIn("ran install", output)
+
+    def test_an_environment_with_older_pins_is_replaced(self) -> None:
+        self.install(0, "conda", "build", conda=CONDA)
+        (self.checkout / "build-conda/conda-meta/gneiss-packages").write_text("clangxx=19.1.7\n")
+        output = self.install(0, "", "build", conda=CONDA)
+        self.assertIn("conda create", output)
+        self.assertNotIn("clangxx", output)
+
+    def test_the_toolchain_goes_into_nobodys_folder(self) -> None:
+        precious = self.checkout / "home/tools/script"
+        precious.parent.mkdir(parents=True)
+        precious.touch()
+        command = [ROOT / "packaging/conda/toolchain.sh", self.checkout / "home"]
+        done = subprocess.run(command, capture_output=True, text=True, check=False)
+        self.assertIn("is not empty", done.stderr)
+        self.assertTrue(done.returncode == 1 and precious.exists())
 
     def test_apt_comes_first(self) -> None:
         self.assertNotIn("micromamba", self.install(0, micromamba=CONDA))

@@ -40,11 +40,11 @@ case ${1:-} in
     ;;
   fetch-content)
     {
-      printf '%s\n' 'cmake_minimum_required(VERSION 3.25)' 'project(user)' 'enable_testing()'
+      printf '%s\n' 'cmake_minimum_required(VERSION 4.4)' 'project(user)' 'enable_testing()'
       sed -n '/^include(FetchContent)/,/^add_test/p' docs/building.md |
         sed "s|REPOSITORY_URL GIT_TAG main|file://$PWD GIT_TAG $(git rev-parse HEAD)|"
     } >"$scratch/CMakeLists.txt"
-    CC=clang-19 CXX=clang++-19 cmake -S "$scratch" -B "$scratch/build" -DCMAKE_BUILD_TYPE=Release
+    cmake -S "$scratch" -B "$scratch/build" -DCMAKE_BUILD_TYPE=Release
     cmake --build "$scratch/build" -j "$(cmake/jobs.sh)" --target gneiss
     PATH=$scratch:$PATH ctest --test-dir "$scratch/build" --no-tests=error --output-on-failure
     ;;

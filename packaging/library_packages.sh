@@ -4,7 +4,7 @@
 set -euo pipefail
 # The image has Debian's libraries, even if this system's loader prefers those of another compiler.
 export LD_LIBRARY_PATH=/lib/$HOSTTYPE-linux-gnu
-libraries=$(ldd "$@" | sed -nE 's/.* => (\/\S+) .*/\1/p' | xargs realpath -s | sort -u)
+libraries=$(ldd "$@" | grep -v libstdc++-gneiss | sed -nE 's/.* => (\/\S+) .*/\1/p' | xargs realpath -s | sort -u)
 # The loader may say /lib where the package says /usr/lib, so one of the two is not found.
 owners=$(dpkg-query -S $libraries $(printf '/usr%s\n' $libraries) 2>/dev/null || [ $? = 1 ])
 for library in $libraries; do

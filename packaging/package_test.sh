@@ -13,6 +13,8 @@ fi
 grep -q libgneiss_raft.so "$made/refusal"
 cpack --config "$1/CPackConfig.cmake" -B "$made" >/dev/null
 
+# From here on as on a bare system: not with the C++ runtime of a newer compiler.
+export LD_LIBRARY_PATH=/usr/lib/$HOSTTYPE-linux-gnu
 dpkg-deb -x "$made"/*.deb "$made/deb"
 dpkg-deb -e "$made"/*.deb "$made/control"
 for file in usr/bin/gneiss usr/bin/gneiss-ldb usr/share/man/man1/gneiss.1 \
@@ -57,12 +59,19 @@ echo one | "$made/tar/bin/kafka-console-producer.sh" "${there[@]}"
 kill "$pid"
 wait "$pid"
 trap 'rm -rf "$made"' EXIT
+while read -r file; do
+  ! ldd "$file" 2>&1 | grep 'not found' || { echo "$file lacks a library"; exit 1; }
+  ! patchelf --print-rpath "$file" | tr : '\n' | grep '^[^$]' || { echo "in the RPATH of $file"; exit 1; }
+done < <(find "$made/deb" -type f '(' -name '*.so*' -o -path '*/bin/gneiss*' ')')
+store=$(dirname "$(grep -l hello-0 "$made"/data/store-*/OPTIONS-* | tail -n 1)")
+LD_PRELOAD=$(find "$made/deb" -name libgneiss_rocksdb_plugin.so) \
+  ldb --db="$store" --try_load_options --column_family=hello-0 scan --hex | grep 6F6E65 >/dev/null
 
 # They find their Raft library, and `make cluster` works with them.
 "$(dirname "$0")/local_cluster_test.py" "$made/tar/bin/gneiss"
 cmp "$made"/{tar,deb/usr}/lib/gneiss/libgneiss_raft.so
 for notices in "$made"/{tar,deb/usr}/share/gneiss/THIRD_PARTY_NOTICES; do
-  for part in 'golang-[0-9.]*-src' 'golang-etcd-server-dev' 'gogo-protobuf' 'libprotobuf-dev'; do
+  for part in 'go1\.' go.etcd.io/raft google.golang.org/protobuf libprotobuf libstdc++; do
     grep -q "^==== .*$part" "$notices" || { echo "$notices lacks $part"; exit 1; }
   done
 done

@@ -22,15 +22,13 @@ jobs:
         include:
           - {image: "debian:12", command: .ci/run}
           - {image: "debian:13", command: make test}
-          - {image: "debian:13", command: CC=gcc CXX=g++ make build}
           - {image: "ubuntu:24.04", command: make build}
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v4
         with: {fetch-depth: 0}  # clang-tidy compares with an earlier commit
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - if: matrix.command == '.ci/run'
-        uses: ./.github/actions/toolchain
+      - uses: ./.github/actions/toolchain
       - run: ${{ matrix.command }}
       - if: always()  # the machine is discarded, and with it what a retry has left
         uses: actions/upload-artifact@v4

@@ -162,6 +162,7 @@ class Log {
 }  // namespace
 }  // namespace gneiss::engine::testing
 
+// NOLINTNEXTLINE(bugprone-exception-escape): an exception is to fail the test
 int main(int argc, char** argv) {
   using namespace gneiss::engine::testing;
   google::InitGoogleLogging(argv[0]);

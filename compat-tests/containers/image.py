@@ -16,7 +16,6 @@ from docker.models.containers import Container
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROGRAMS = ("gneiss", "gneiss-tools", "gneiss-ldb", "gneiss-sst-dump")
-RAFT_LIBRARY = "lib/gneiss/libgneiss_raft.so"
 FROM_BUILD = "COPY --from=build /src/build/"
 # Some modules read the tag as the version of Confluent's image, and ask for a new one.
 TAG = "8.0.0"
@@ -53,12 +52,9 @@ def release_of_debian() -> str:
 
 def put_programs(built: pathlib.Path, folder: pathlib.Path) -> None:
     """What the Dockerfile's first stage leaves to the others."""
-    (folder / "bin").mkdir(parents=True)
-    programs = [folder / "bin" / program for program in PROGRAMS]
-    for program in programs:
-        subprocess.run(["strip", "-o", program, built / "bin" / program.name], check=True)
-    (folder / RAFT_LIBRARY).parent.mkdir(parents=True)
-    subprocess.run(["strip", "-o", folder / RAFT_LIBRARY, built / RAFT_LIBRARY], check=True)
+    install = ["--install", str(built), "--component", "programs", "--strip"]
+    subprocess.check_output(["cmake", *install, "--prefix", folder / "image"])
+    programs = [folder / "image/bin" / program for program in PROGRAMS]
     shutil.copy(built / "THIRD_PARTY_NOTICES", folder)
     with (folder / "packages").open("w", encoding="utf-8") as packages:
         script = ROOT / "packaging" / "library_packages.sh"

@@ -24,14 +24,6 @@ def is_installed() -> bool:
     return not missing
 
 
-def older_java() -> str:
-    """Debian's JVM, if it is installed. Kafka before 3.9.1 cannot use SASL on Java 23 and later."""
-    for version in (21, 17):
-        for java in pathlib.Path("/usr/lib/jvm").glob(f"java-{version}-openjdk-*/bin/java"):
-            return str(java)
-    return "java"
-
-
 def compile_into(classes: pathlib.Path, archives: str, sources: Iterable[pathlib.Path]) -> None:
     """Warns of nothing: what Kafka's API has deprecated is tried as well."""
     options = ["-nowarn", "-Xlint:-deprecation,-removal", "-proc:none", "-encoding", "UTF-8"]

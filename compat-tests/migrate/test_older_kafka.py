@@ -251,7 +251,7 @@ class ReassignmentTest(OlderKafkaCase):
 
 class MirrorTest(OlderKafkaCase):
     version = "2.8.2"
-    jvm = java_programs.older_java()
+    jvm = "/usr/lib/jvm/default-java/bin/java"  # its SASL fails on Java 23 and later
 
     def test_a_secured_broker_with_zookeeper(self) -> None:
         keeper, kafka, ours = (self.place(node) for node in (0, 1, 11))

@@ -166,7 +166,7 @@ class PortableTest(unittest.TestCase):
                     self.assertGreater((index.parent / name).stat().st_size, 500, name)
                 self.assertIn("GNU GENERAL PUBLIC", (index.parent / "libstdcxx").read_text())
                 notices = next(package.glob("**/THIRD_PARTY_NOTICES")).read_text()
-                self.assertIn("==== go.etcd.io/etcd/raft", notices)
+                self.assertIn("==== go.etcd.io/raft", notices)
                 for file in filter(pathlib.Path.is_file, package.rglob("*")):
                     self.assertFalse(b"build-conda" in file.read_bytes(), file)
 

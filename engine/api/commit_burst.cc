@@ -12,9 +12,15 @@ thread_local CommitBurst* current = nullptr;
 
 }  // namespace
 
+// GCC does not see that the destructor resets the pointer.
+#pragma GCC diagnostic push
+#ifndef __clang__
+#pragma GCC diagnostic ignored "-Wdangling-pointer"
+#endif
 CommitBurst::CommitBurst() : outermost_(current == nullptr) {
   if (outermost_) current = this;
 }
+#pragma GCC diagnostic pop
 
 CommitBurst::~CommitBurst() {
   if (!outermost_) return;

@@ -11,7 +11,7 @@ namespace gneiss::engine {
 Housekeepers::Housekeepers(const Housekeeper::Options& options, std::size_t log_dirs)
     : attention_(std::make_shared<AttentionLists>(log_dirs)),
       compressor_(std::make_unique<FileCompressor>(*options.clock)) {
-  for (int index = 0; AttentionList & list : *attention_)
+  for (int index = 0; AttentionList& list : *attention_)
     by_log_dir_.emplace_back(options, index++, list, *compressor_);
 }
 

@@ -19,7 +19,7 @@ namespace rocksdb { std::string GetRocksVersionAsString(bool) { return "6.11"; }
 int main() {}
 """
 # As RocksDB's CMakeLists.txt and Makefile use a plugin.
-AS_CMAKE_DOES = """cmake_minimum_required(VERSION 3.25)
+AS_CMAKE_DOES = """cmake_minimum_required(VERSION 4.4)
 project(rocksdb CXX)
 set(PLUGINS gneiss)
 add_subdirectory(plugin/gneiss)

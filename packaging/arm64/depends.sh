@@ -4,7 +4,7 @@
 # dpkg-shlibdeps knows only the packages that are installed.
 set -euo pipefail
 readelf --dynamic "$2"/bin/gneiss* "$2"/lib/*.so "$2"/lib/gneiss/*.so |
-  sed -n 's/.*(NEEDED).*\[\(.*\)\.so\.\(.*\)\]/\1 \2/p' | sort -u |
+  sed -n 's/.*(NEEDED).*\[\(.*\)\.so\.\(.*\)\]/\1 \2/p' | grep -v gneiss | sort -u |
   while read -r library; do
     grep -h "^$library " "$1"/var/lib/dpkg/info/*.shlibs | cut -d' ' -f3-
   done | sort -u

@@ -2,10 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # sysroot.sh DIR: unpacks the arm64 packages of the installed build libraries into DIR, from apt's
 # sources. Many of them cannot be installed beside this machine's own. It needs no root.
+# GCC's libraries go into gcc beside DIR.
 set -euo pipefail
 root=$(realpath -m "$1")
-wanted=$("$(dirname "$0")/../install_deps.sh" --list build test | grep -- '-dev$' | grep -v libclang)
-wanted+=$'\n'$(dpkg-query -W -f '${Status} ${Package}\n' 'libstdc++-*-dev' | sed -n 's/.*ok installed //p')
+GNEISS_CONDA_PREFIX=${root%/*}/gcc "$(dirname "$0")/../conda/install.sh" arm64-gcc
+wanted=$("$(dirname "$0")/../install_deps.sh" --list build test | grep -- '-dev$')
 [ "$(cat "$root/packages" 2>/dev/null)" = "$wanted" ] && exit 0
 
 work=$(mktemp -d)

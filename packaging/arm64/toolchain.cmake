@@ -1,12 +1,17 @@
-# Cross-compiles with clang, against the libraries that sysroot.sh has unpacked.
+# Cross-compiles against the libraries that sysroot.sh has unpacked. It uses clang, with GCC 16's
+# libraries: we found no GCC 16 cross compiler in Debian or conda-forge.
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
 cmake_path(SET CMAKE_SYSROOT NORMALIZE ${CMAKE_CURRENT_LIST_DIR}/../../build-arm64/sysroot)
 set(CMAKE_LIBRARY_ARCHITECTURE aarch64-linux-gnu)
-set(CMAKE_C_COMPILER clang-19)
-set(CMAKE_CXX_COMPILER clang++-19)
+set(CMAKE_C_COMPILER clang-22)
+set(CMAKE_CXX_COMPILER clang++-22)
 set(CMAKE_C_COMPILER_TARGET aarch64-linux-gnu)
 set(CMAKE_CXX_COMPILER_TARGET aarch64-linux-gnu)
+file(GLOB gcc_of_arm64 ${CMAKE_SYSROOT}/../gcc/lib/gcc/aarch64-*/*)
+set(CMAKE_C_FLAGS_INIT "--gcc-install-dir=${gcc_of_arm64} -B/usr/bin/aarch64-linux-gnu-")
+set(CMAKE_CXX_FLAGS_INIT ${CMAKE_C_FLAGS_INIT})
+set(CMAKE_LINKER_TYPE LLD)
 set(CMAKE_STRIP /usr/bin/aarch64-linux-gnu-strip CACHE FILEPATH "")
 set(CMAKE_CROSSCOMPILING_EMULATOR qemu-aarch64 -L ${CMAKE_SYSROOT})
 set(CMAKE_FIND_ROOT_PATH_MODE_PROGRAM NEVER)

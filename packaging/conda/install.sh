@@ -1,18 +1,18 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# install.sh GROUP...: installs those groups of environment.yml into build-conda, with the user's
-# micromamba, mamba or conda. Does nothing when they are there. Exit code 3: there is no such program.
-# WHY is a sentence that says why they are needed.
+# install.sh GROUP...: installs those groups of environment.yml into build-conda, or into
+# GNEISS_CONDA_PREFIX, with the user's micromamba, mamba or conda. Does nothing when they are there.
+# Exit code 3: there is no such program. WHY is a sentence that says why they are needed.
 set -euo pipefail
 root=$(realpath "$(dirname "$0")/../..")
-prefix=$root/build-conda
+prefix=${GNEISS_CONDA_PREFIX:-$root/build-conda}
 record=$prefix/conda-meta/gneiss-packages
 
-packages=()
+packages=() group=none
 while read -r mark first rest; do
   if [ "$mark $first" = '# group:' ]; then
     group=$rest
-  elif [[ $mark = - && " $* " = *" ${group:-none} "* ]]; then
+  elif [[ $mark = - && " $* " = *" $group "* ]]; then
     [ "$HOSTTYPE" = x86_64 ] || first=${first/linux-64/linux-$HOSTTYPE}
     packages+=("$first")
   fi
@@ -35,14 +35,18 @@ if [ -z "$installer" ]; then
   exit 3
 fi
 
-# Groups that were installed earlier keep their versions, unless environment.yml has new ones.
+# Groups that were installed earlier stay, unless environment.yml has changed since.
 read -ra earlier <<<"$installed"
+pins=$(<"$root/environment.yml")
 for package in "${earlier[@]}"; do
-  [[ " ${packages[*]}" = *" ${package%%=*}="* ]] || packages+=("$package")
+  [[ $pins = *"- ${package/linux-$HOSTTYPE/linux-64}"* ]] || earlier=()
+done
+for package in "${earlier[@]}"; do
+  [[ " ${packages[*]} " = *" $package "* ]] || packages+=("$package")
 done
 action=install
-if [ ! -f "$record" ]; then
-  rm -rf "$prefix"  # what an interrupted installation has left
+if [ ${#earlier[@]} -eq 0 ]; then
+  rm -rf "$prefix"  # outdated, or what an interrupted installation has left
   action=create
 fi
 echo "${WHY:+$WHY }Installing from conda-forge into $prefix: ${packages[*]}"

@@ -2,15 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # package.sh: puts the tar.gz, the wheel and the jar that need only glibc 2.28 into build/packages.
 # It builds them in the environment of environment.yml: in build, if that uses it, or else in
-# build-portable. Exit code 3: there is no micromamba, mamba or conda, or DEPS=no forbids it.
+# build-portable.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-if [ "${DEPS:-}" != no ]; then
-  WHY="The portable packages are built with conda-forge's libraries." \
-    packaging/conda/install.sh build raft package
-elif [ ! -x build-conda/bin/patchelf ]; then
-  exit 3
-fi
+WHY="The portable packages are built with conda-forge's libraries." \
+  packaging/conda/install.sh compiler tools build raft package
 jobs=${JOBS:-$(cmake/jobs.sh)}
 export PATH=$PWD/build-conda/bin:$PATH
 build=build plugin=()

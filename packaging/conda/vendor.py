@@ -13,7 +13,8 @@ GLIBC = re.compile(r"lib(c|m|dl|rt|pthread|resolv|util)\.so|ld-linux")
 # The programs load these only for S3 and Kerberos.
 LOADED_LATER = ["libcurl.so.4", "libexpat.so.1", "libgssapi_krb5.so.2"]
 # A program that embeds libgneiss.so has loaded its own library of this name, maybe an older one.
-RENAMED = {"libstdc++.so.6": "libstdc++-gneiss.so.6"}
+RUNTIME_NAMES = ("libstdc++.so.6", "libstdc++-gneiss.so.6")
+RENAMED = dict([RUNTIME_NAMES])
 COMPILED_IN = ["libboost-headers"]
 # OpenSSL and Kerberos load configuration and modules from their prefix. Nobody can create this one.
 NO_PREFIX = b"/dev/null"

@@ -26,8 +26,8 @@ Version: {version}
 Summary: A Kafka-compatible broker for each test, without Docker
 License: Apache-2.0; for bundled libraries see pytest_gneiss/native/licenses
 Classifier: Framework :: Pytest
-Requires-Python: >=3.10
-Requires-Dist: pytest>=7
+Requires-Python: >=3.14
+Requires-Dist: pytest>=9
 """
 
 
@@ -70,7 +70,7 @@ def build_wheel(system: bundle.System, native: Path, version: str, target: Path)
 
 def compile_java(work_dir: Path, version: str) -> Files:
     classpath = packages.classpath(work_dir, JUNIT / "pom.xml", revision=version)
-    options = ["--release", "11", "-g", "-parameters", "-cp", classpath]
+    options = ["--release", "25", "-g", "-parameters", "-cp", classpath]
     with tempfile.TemporaryDirectory() as classes:
         bundle.output("javac", *options, "-d", classes, *JUNIT.rglob("*.java"))
         return read_tree(Path(classes))

@@ -15,12 +15,10 @@ import vendor
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 PROGRAMS = ["gneiss", "gneiss-tools"]
-# The C and C++ runtime, which manylinux requires of a system.
+# What manylinux requires of a system. The libraries get our C++ runtime in place of its own.
 SYSTEM_LIBRARY = re.compile(r"lib(c|m|dl|rt|pthread|resolv|gcc_s|stdc\+\+)\.so")
 # By a file of each: the Debian packages that are compiled into the programs.
 COMPILED_IN = ["/usr/include/boost/version.hpp", "/usr/include/google/protobuf/message.h"]
-# For each GLIBCXX_3.4.N, the oldest manylinux_2_M whose libstdc++ has it.
-MANYLINUX_OF_GLIBCXX = {30: 35, 31: 39, 32: 39, 33: 39}
 
 
 def output(*command: str | Path) -> str:
@@ -37,7 +35,7 @@ class System:
     strip: str = "strip"
 
     @classmethod
-    def arm64(cls, root: Path) -> "System":
+    def arm64(cls, root: Path) -> System:
         return cls("aarch64", root, ("qemu-aarch64", "-L", str(root)), "aarch64-linux-gnu-strip")
 
     def libraries(self, programs: list[Path]) -> dict[str, Path]:
@@ -55,11 +53,7 @@ def oldest_glibc(bundle: Path) -> int:
     """M of the oldest manylinux_2_M that runs the bundle."""
     files = [*(bundle / "bin" / name for name in PROGRAMS), *(bundle / "lib").iterdir()]
     versions = output("readelf", "--version-info", *files)
-    glibc = max(map(int, re.findall(r"GLIBC_2\.(\d+)", versions)))
-    if list(bundle.glob("lib/libstdc++*")):
-        return glibc
-    glibcxx = max(map(int, re.findall(r"GLIBCXX_3\.4\.(\d+)", versions)))
-    return max(glibc, MANYLINUX_OF_GLIBCXX[glibcxx])
+    return max(map(int, re.findall(r"GLIBC_2\.(\d+)", versions)))
 
 
 def copy_licenses(library_files: list[Path], target: Path, root: Path) -> None:
@@ -94,7 +88,10 @@ def assemble(bin_dir: Path, bundle: Path, system: System) -> None:
     needed = system.libraries([bin_dir / name for name in PROGRAMS])
     for name, path in needed.items():
         shutil.copyfile(path, bundle / "lib" / name)
-    copy_licenses(list(needed.values()), bundle / "licenses", system.root)
+        output("patchelf", "--replace-needed", *vendor.RUNTIME_NAMES, bundle / "lib" / name)
+    of_debian = [path for name, path in needed.items() if name not in vendor.RUNTIME_NAMES]
+    copy_licenses(of_debian, bundle / "licenses", system.root)
+    shutil.copy(bin_dir.parent / "THIRD_PARTY_NOTICES", bundle / "licenses")
     programs = [bundle / "bin" / name for name in PROGRAMS]
     for program in programs:
         output(system.strip, "-o", program, bin_dir / program.name)

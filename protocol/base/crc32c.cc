@@ -77,7 +77,7 @@ template <std::size_t kStripeBytes>
       const std::byte* const line = bytes.data() + at;
       const std::size_t ahead =
           at + kAhead < kStripeBytes ? kAhead : kAhead + kGroupBytes - kStripeBytes;
-#pragma unroll
+#pragma GCC unroll(kCrcStripes* kCacheLine / 8)
       for (std::size_t i = 0; i < kCrcStripes * kCacheLine / 8; ++i) {
         const std::byte* const from = line + i % kCrcStripes * kStripeBytes + i / kCrcStripes * 8;
         if (i < kCrcStripes) __builtin_prefetch(from + ahead);

@@ -35,9 +35,6 @@ list(REMOVE_ITEM generated_sources ${record_path})
 gneiss_library(gneiss_messages_cold COLD SOURCES ${generated_sources} DEPS gneiss_wire)
 add_dependencies(gneiss_messages_cold gneiss_message_headers)
 target_include_directories(gneiss_messages_cold PUBLIC ${PROJECT_BINARY_DIR}/gen)
-if(GNEISS_SANITIZE MATCHES "address" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")  # compiles faster
-  target_compile_options(gneiss_messages_cold PRIVATE -fsanitize-address-outline-instrumentation)
-endif()
 gneiss_library(gneiss_messages SOURCES ${record_path} DEPS gneiss_messages_cold)
 
 if(GNEISS_TESTS)

@@ -117,7 +117,7 @@ Status FaultRules::Load(std::string_view json, Update update) {
   if (error) return InvalidRule("the rules are not JSON: " + error.message());
   const boost::json::array values =
       parsed.is_array() ? parsed.get_array() : boost::json::array(1, parsed);
-  const auto too_many = InvalidRule("there may be at most " + std::to_string(kRulesMax) + " rules");
+  auto too_many = InvalidRule("there may be at most " + std::to_string(kRulesMax) + " rules");
   if (values.size() > kRulesMax) return too_many;
   std::vector<Rule> added;
   for (const boost::json::value& value : values) {

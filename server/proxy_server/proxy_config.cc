@@ -17,8 +17,8 @@ namespace gneiss::server::proxy {
 namespace {
 
 Result<std::vector<BrokerId>> ParseNodeIds(std::string_view text) {
-  const auto wrong = WrongSetting(
-      kNodeIdsKey, text, "it must be up to 1000 distinct node ids or ranges, such as 0-5,10");
+  auto wrong = WrongSetting(kNodeIdsKey, text,
+                            "it must be up to 1000 distinct node ids or ranges, such as 0-5,10");
   std::vector<BrokerId> ids;
   for (const std::string_view range : SplitList(text)) {
     const auto ends = Split(range, '-');
@@ -37,7 +37,7 @@ Result<std::vector<BrokerId>> ParseNodeIds(std::string_view text) {
 Result<SniPattern> ParseSniPattern(std::string_view text, const BrokerConfig& config) {
   constexpr std::string_view kId = "{id}";
   constexpr std::size_t kHostBytesMax = 245;
-  const auto wrong = WrongSetting(
+  auto wrong = WrongSetting(
       kSniHostKey, text, "it must be a host name with one {id}, such as broker-{id}.example.com");
   const std::size_t at = text.find(kId);
   if (at == text.npos || text.size() > kHostBytesMax || text.contains(':')) return wrong;

@@ -188,6 +188,7 @@ std::set<AclOperation> AskedOperations(const Options& options) {
   std::set<AclOperation> operations;
   for (const std::string& name : options.All("operation")) {
     const std::optional<AclOperation> operation = ParseOperation(TrimWhitespace(name));
+    // NOLINTNEXTLINE(bugprone-invalid-enum-default-initialization): Kafka's UNKNOWN
     operations.insert(operation.value_or(AclOperation{}));
   }
   if (operations.empty()) operations.insert(AclOperation::kAll);

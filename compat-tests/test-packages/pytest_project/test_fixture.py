@@ -101,13 +101,8 @@ def test_only_the_runtime_comes_from_the_system(gneiss: Broker) -> None:
     maps = (process_of(gneiss.data_dir) / "maps").read_text().splitlines()
     outside = [line for line in maps if ".so" in line and "/pytest_gneiss/" not in line]
     names = {Path(line).name.split(".")[0].split("-")[0] for line in outside}
-    is_portable = any("/libstdc++-gneiss" in line for line in maps)
-    rest = {"libdl", "librt"} if is_portable else {"libgcc_s", "libstdc++"}
-    # A system's libstdc++ that was built for an older glibc loads libdl itself.
-    runtime = {line[line.index("/") :] for line in outside if "/libstdc++" in line}
-    if any(b"libdl.so" in subprocess.check_output(["ldd", path]) for path in runtime):
-        rest.add("libdl")
-    assert names - {"libpthread"} == {"ld", "libc", "libm", *rest}
+    assert {"ld", "libc", "libm"} <= names
+    assert names <= {"ld", "libc", "libdl", "libgcc_s", "libm", "libpthread", "librt"}
 
 
 def test_stop_is_complete_and_repeatable(gneiss: Broker) -> None:

@@ -154,6 +154,7 @@ void Rebuild(std::string_view bytes, const char* path) {
 }  // namespace
 }  // namespace gneiss::records
 
+// NOLINTNEXTLINE(bugprone-exception-escape): an exception is to fail the test
 int main(int argc, char** argv) {
   google::InitGoogleLogging(argv[0]);
   const std::string_view mode = argc > 2 ? argv[1] : "";

@@ -57,9 +57,8 @@ Result<RaftCall> FindRaftLibrary() {
     const auto path = directory / "libgneiss_raft.so";
     if (std::filesystem::exists(path, error)) return OpenRaftLibrary(path);
   }
-  return Fail(Errc::kNotFound,
-              "a controller needs libgneiss_raft.so in " + (lib / "gneiss").string() +
-                  ": install the packages golang-go and golang-etcd-server-dev and build again");
+  return Fail(Errc::kNotFound, "a controller needs libgneiss_raft.so in " +
+                                   (lib / "gneiss").string() + ": run make build-raft");
 }
 
 const Result<RaftCall>& LoadedRaftCall() {

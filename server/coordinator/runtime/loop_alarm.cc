@@ -53,6 +53,7 @@ class LoopAlarm::Timer : public std::enable_shared_from_this<Timer> {
 LoopAlarm::LoopAlarm(asio::any_io_executor loop, std::function<void()> ring)
     : timer_(std::make_shared<Timer>(loop, std::move(ring))) {}
 
+// NOLINTNEXTLINE(bugprone-exception-escape): Asio throws here only without memory
 LoopAlarm::~LoopAlarm() { Cancel(); }
 
 void LoopAlarm::WakeAt(TimePoint time) { timer_->Want(time); }

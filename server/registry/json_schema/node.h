@@ -96,6 +96,7 @@ struct Node {
 };
 
 inline const Node& FollowRef(const Node& node) {
+  // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): the schema owns its nodes
   return node.kind == Kind::kRef ? *node.inner : node;
 }
 

@@ -10,6 +10,7 @@ namespace gneiss::registry::protobuf {
 const Message& PreferBuiltIn(const Message& type) {
   const bool well_known = type.full_name.starts_with("google.protobuf.");
   const FileSet::Symbol* symbol = well_known ? BuiltInFiles().FindType(type.full_name) : nullptr;
+  // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): the schema owns its types
   return symbol != nullptr && symbol->message != nullptr ? *symbol->message : type;
 }
 

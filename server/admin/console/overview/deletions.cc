@@ -20,7 +20,7 @@ constexpr std::int32_t kDeleteRecordsTimeoutMs = 4000;
 
 // As a dry run returns them, so that records that arrive after it are kept.
 Result<PartitionNumbers> ParseDeletionOffsets(const TopicImage& topic, boost::json::value rows) {
-  const auto invalid =
+  auto invalid =
       Fail(Errc::kInvalidArgument,
            "offsets must be an array of objects with partition and offset, each partition once");
   if (!rows.is_array()) return invalid;

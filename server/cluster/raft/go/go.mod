@@ -1,12 +1,10 @@
-// For builds in a conda environment (CMakeLists.txt). The version is that of Debian 13.
 module gneiss/raft
 
-go 1.22
+go 1.27
 
-require go.etcd.io/etcd/raft/v3 v3.5.16
+toolchain go1.27.5
 
 require (
-	github.com/gogo/protobuf v1.3.2 // indirect
-	github.com/golang/protobuf v1.5.4 // indirect
-	google.golang.org/protobuf v1.33.0 // indirect
+	go.etcd.io/raft/v3 v3.7.0
+	google.golang.org/protobuf v1.36.12
 )

@@ -6,9 +6,10 @@ import (
 	"io"
 	"log"
 
-	"go.etcd.io/etcd/raft"
-	pb "go.etcd.io/etcd/raft/raftpb"
-	"go.etcd.io/etcd/raft/tracker"
+	"go.etcd.io/raft/v3"
+	pb "go.etcd.io/raft/v3/raftpb"
+	"go.etcd.io/raft/v3/tracker"
+	"google.golang.org/protobuf/proto"
 )
 
 const (
@@ -26,8 +27,8 @@ type node struct {
 	ready         raft.Ready
 
 	// Arguments that commandMember and commandEntry collect for the command after them.
-	members pb.ConfState
-	entries []pb.Entry
+	voters, learners []uint64
+	entries          []*pb.Entry
 }
 
 // quietLogger discards all but panics, and never exits the process.
@@ -70,9 +71,9 @@ func (n *node) execute(c item, out *output) {
 	switch c.kind {
 	case commandMember:
 		if c.b != 0 {
-			n.members.Voters = append(n.members.Voters, c.a)
+			n.voters = append(n.voters, c.a)
 		} else {
-			n.members.Learners = append(n.members.Learners, c.a)
+			n.learners = append(n.learners, c.a)
 		}
 	case commandEntry:
 		n.entries = append(n.entries, decodeEntry(c.a, c.data))
@@ -87,23 +88,22 @@ func (n *node) execute(c item, out *output) {
 	case commandCampaign:
 		check(n.raw.Campaign())
 	case commandStep:
-		var m pb.Message
-		if decodeMessage(c.data, &m) && m.From == c.a && m.Type != pb.MsgSnap {
+		m := &pb.Message{}
+		if decodeMessage(c.data, m) && m.GetFrom() == c.a && m.GetType() != pb.MsgSnap {
 			n.step(m, out)
 		}
 	case commandStepSnapshot:
-		n.step(pb.Message{Type: pb.MsgSnap, From: c.a, To: n.id, Term: c.b, Snapshot: n.snapshot(c.data)}, out)
+		n.step(&pb.Message{Type: new(pb.MsgSnap), From: new(c.a), To: new(n.id), Term: new(c.b), Snapshot: n.snapshot(c.data)}, out)
 	case commandPropose:
-		check(n.raw.Step(pb.Message{Type: pb.MsgProp, From: n.id, Entries: take(&n.entries)}))
+		check(n.raw.Step(&pb.Message{Type: new(pb.MsgProp), From: new(n.id), Entries: take(&n.entries)}))
 	case commandReady:
 		n.takeReady(out)
 	case commandApplyChange:
-		n.raw.ApplyConfChange(pb.ConfChange{NodeID: c.a, Type: pb.ConfChangeType(c.b)})
+		n.raw.ApplyConfChange(&pb.ConfChange{NodeId: new(c.a), Type: new(pb.ConfChangeType(c.b))})
 	case commandAdvance:
 		n.advance()
 	case commandCompact:
-		members := take(&n.members)
-		must(n.storage.CreateSnapshot(c.a, &members, nil))
+		must(n.storage.CreateSnapshot(c.a, n.takeMembers(), nil))
 		if c.b >= must(n.storage.FirstIndex()) {
 			check(n.storage.Compact(c.b))
 		}
@@ -114,38 +114,42 @@ func (n *node) execute(c item, out *output) {
 	case commandTransferLeadership:
 		n.raw.TransferLeader(c.a)
 	case commandSeed:
-		seedElectionTimeouts(int64(c.a))
+		seedElectionTimeouts(c.a)
 	default:
 		panic("unknown command")
 	}
 }
 
 // A membership entry carries the caller's data as its context. The caller derives the change.
-func decodeEntry(index uint64, data []byte) pb.Entry {
-	entry := pb.Entry{Index: index, Term: word(data, 0)}
+func decodeEntry(index uint64, data []byte) *pb.Entry {
+	entry := &pb.Entry{Index: new(index), Term: new(word(data, 0))}
 	if payload := data[entryHeaderSize:]; data[entryHeaderSize-1] == 0 {
 		entry.Data = append(entry.Data, payload...)
 	} else {
-		entry.Type = pb.EntryConfChange
-		entry.Data = must((&pb.ConfChange{Context: payload}).Marshal())
+		entry.Type = new(pb.EntryConfChange)
+		entry.Data = must(proto.Marshal(&pb.ConfChange{Context: payload}))
 	}
 	return entry
 }
 
-func addEntries(out *output, kind byte, entries []pb.Entry) {
+func addEntries(out *output, kind byte, entries []*pb.Entry) {
 	for _, entry := range entries {
-		payload, isMembership := entry.Data, entry.Type == pb.EntryConfChange
+		payload, isMembership := entry.Data, entry.GetType() == pb.EntryConfChange
 		if isMembership {
 			var change pb.ConfChange
-			check(change.Unmarshal(entry.Data))
+			check(proto.Unmarshal(entry.Data, &change))
 			payload = change.Context
 		}
-		out.add(kind, entry.Index, 0, append(order.AppendUint64(nil, entry.Term), byte(flag(isMembership))), payload)
+		out.add(kind, entry.GetIndex(), 0, append(order.AppendUint64(nil, entry.GetTerm()), byte(flag(isMembership))), payload)
 	}
 }
 
-func (n *node) snapshot(words []byte) pb.Snapshot {
-	return pb.Snapshot{Metadata: pb.SnapshotMetadata{Index: word(words, 0), Term: word(words, 1), ConfState: take(&n.members)}}
+func (n *node) takeMembers() *pb.ConfState {
+	return &pb.ConfState{Voters: take(&n.voters), Learners: take(&n.learners)}
+}
+
+func (n *node) snapshot(words []byte) *pb.Snapshot {
+	return &pb.Snapshot{Metadata: &pb.SnapshotMetadata{Index: new(word(words, 0)), Term: new(word(words, 1)), ConfState: n.takeMembers()}}
 }
 
 func (n *node) start(id uint64, electionTicks int, words []byte) {
@@ -154,7 +158,7 @@ func (n *node) start(id uint64, electionTicks int, words []byte) {
 		check(n.storage.ApplySnapshot(snapshot))
 	}
 	check(n.storage.Append(take(&n.entries)))
-	check(n.storage.SetHardState(pb.HardState{Term: word(words, 2), Vote: word(words, 3), Commit: word(words, 4)}))
+	check(n.storage.SetHardState(&pb.HardState{Term: new(word(words, 2)), Vote: new(word(words, 3)), Commit: new(word(words, 4))}))
 	heartbeatTicks := 1
 	if electionTicks >= 2*heartbeatsPerLease {
 		heartbeatTicks = 2
@@ -173,18 +177,17 @@ func (n *node) start(id uint64, electionTicks int, words []byte) {
 	}))
 }
 
-// step requires that all that is committed was applied. Otherwise version 3.4 of the library may
-// accept a leadership transfer with an outdated voter set.
-func (n *node) step(m pb.Message, out *output) {
+// step requires that all that is committed was applied, so that the storage has the whole log.
+func (n *node) step(m *pb.Message, out *output) {
 	if n.raw.HasReady() {
 		panic("a message was stepped before the previous Ready was handled")
 	}
-	term, lastIndex := n.raw.BasicStatus().Term, must(n.storage.LastIndex())
-	if m.To != n.id || m.From == n.id || !isConsistent(m, term, lastIndex) {
+	term, lastIndex := n.raw.BasicStatus().GetTerm(), must(n.storage.LastIndex())
+	if m.GetTo() != n.id || m.GetFrom() == n.id || !isConsistent(m, term, lastIndex) {
 		return
 	}
 	// A heartbeat commits only what this node has acknowledged.
-	if m.Type == pb.MsgHeartbeat && m.Term >= term && m.Commit > lastIndex {
+	if m.GetType() == pb.MsgHeartbeat && m.GetTerm() >= term && m.GetCommit() > lastIndex {
 		out.add(outputLostWrites, 0, 0)
 		return
 	}
@@ -197,18 +200,18 @@ func (n *node) takeReady(out *output) {
 		out.add(outputMustSync, 0, 0)
 	}
 	if state := n.ready.HardState; !raft.IsEmptyHardState(state) {
-		out.add(outputHardState, state.Term, state.Vote, order.AppendUint64(nil, state.Commit))
+		out.add(outputHardState, state.GetTerm(), state.GetVote(), order.AppendUint64(nil, state.GetCommit()))
 	}
 	if !raft.IsEmptySnap(n.ready.Snapshot) {
 		out.add(outputInstallSnapshot, 0, 0)
 	}
 	addEntries(out, outputEntry, n.ready.Entries)
 	addEntries(out, outputCommitted, n.ready.CommittedEntries)
-	for i := range n.ready.Messages {
-		if m := &n.ready.Messages[i]; m.Type == pb.MsgSnap {
-			out.add(outputSendSnapshot, m.To, 0)
+	for _, m := range n.ready.Messages {
+		if m.GetType() == pb.MsgSnap {
+			out.add(outputSendSnapshot, m.GetTo(), 0)
 		} else {
-			out.add(outputMessage, m.To, 0, must(m.Marshal()))
+			out.add(outputMessage, m.GetTo(), 0, must(proto.Marshal(m)))
 		}
 	}
 }
@@ -227,7 +230,7 @@ func (n *node) describe(out *output) {
 		return
 	}
 	status := n.raw.BasicStatus()
-	out.add(outputLeader, status.Lead, status.Term)
+	out.add(outputLeader, status.Lead, status.GetTerm())
 	out.add(outputState, must(n.storage.LastIndex()), flag(n.raw.HasReady()))
 	if status.RaftState == raft.StateLeader {
 		n.raw.WithProgress(func(id uint64, _ raft.ProgressType, progress tracker.Progress) {

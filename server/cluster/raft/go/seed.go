@@ -3,21 +3,13 @@
 package main
 
 import (
-	"math/rand"
-	"sync"
-	_ "unsafe" // for go:linkname
+	cryptorand "crypto/rand"
+	"math/rand/v2"
 )
 
-// The library's private source of election timeouts. Only simulations touch it.
-//
-//go:linkname globalRand go.etcd.io/etcd/raft.globalRand
-var globalRand *struct {
-	mu   sync.Mutex
-	rand *rand.Rand
-}
-
-func seedElectionTimeouts(seed int64) {
-	globalRand.mu.Lock()
-	defer globalRand.mu.Unlock()
-	globalRand.rand.Seed(seed)
+// The library draws its election timeouts from crypto/rand. Only simulations replace that.
+func seedElectionTimeouts(seed uint64) {
+	var key [32]byte
+	order.PutUint64(key[:], seed)
+	cryptorand.Reader = rand.NewChaCha8(key)
 }

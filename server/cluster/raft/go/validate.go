@@ -6,21 +6,23 @@ import (
 	"encoding/binary"
 	"math"
 
-	pb "go.etcd.io/etcd/raft/raftpb"
+	pb "go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
 )
 
 const (
 	termMax = math.MaxInt32 // a term is a leader epoch
-	// An entry takes at least 6 bytes in a message that the library made.
+	// The library counts at least 4 bytes for an entry, and a leader adds few without data.
 	messageFieldsMax = messageBytesMax / 4
 )
 
 // hasBoundedFields limits what decoding allocates: two bytes can stand for a whole entry.
 func hasBoundedFields(data []byte) bool {
 	const varint, lengthDelimited = 0, 2
+	const lastField = 13 // the next one nests messages, which only the library's local ones do
 	for count := 0; len(data) > 0; count++ {
 		value, size := binary.Uvarint(data[1:])
-		if count == messageFieldsMax || data[0] >= 0x80 || size <= 0 {
+		if count == messageFieldsMax || data[0]>>3 > lastField || size <= 0 {
 			return false
 		}
 		wireType := data[0] & 7
@@ -34,14 +36,14 @@ func hasBoundedFields(data []byte) bool {
 	return true
 }
 
-func decodeMessage(data []byte, m *pb.Message) (ok bool) {
-	defer func() { _ = recover() }() // older generated decoders panic on some lengths
-	if !hasBoundedFields(data) || m.Unmarshal(data) != nil {
+func decodeMessage(data []byte, m *pb.Message) bool {
+	decoder := proto.UnmarshalOptions{DiscardUnknown: true}
+	if !hasBoundedFields(data) || decoder.Unmarshal(data, m) != nil {
 		return false
 	}
 	for _, entry := range m.Entries {
-		isChange := entry.Type == pb.EntryConfChange && new(pb.ConfChange).Unmarshal(entry.Data) == nil
-		if entry.Type != pb.EntryNormal && !isChange {
+		isChange := entry.GetType() == pb.EntryConfChange && decoder.Unmarshal(entry.Data, &pb.ConfChange{}) == nil
+		if entry.GetType() != pb.EntryNormal && !isChange {
 			return false
 		}
 	}
@@ -49,17 +51,17 @@ func decodeMessage(data []byte, m *pb.Message) (ok bool) {
 }
 
 // isConsistent reports whether a correct peer could have sent m. The library assumes so.
-func isConsistent(m pb.Message, term, lastIndex uint64) bool {
-	if m.Term == 0 || m.Term > termMax || m.Index > math.MaxInt64 {
+func isConsistent(m *pb.Message, term, lastIndex uint64) bool {
+	if m.GetTerm() == 0 || m.GetTerm() > termMax || m.GetIndex() > math.MaxInt64 {
 		return false // term 0 marks the library's local messages
 	}
-	switch m.Type {
+	switch m.GetType() {
 	case pb.MsgApp:
 		return entriesFollow(m)
 	case pb.MsgAppResp:
-		return m.Term != term || m.Index <= lastIndex
+		return m.GetTerm() != term || m.GetIndex() <= lastIndex
 	case pb.MsgSnap:
-		return m.Snapshot.Metadata.Term <= m.Term
+		return m.GetSnapshot().GetMetadata().GetTerm() <= m.GetTerm()
 	case pb.MsgHeartbeat, pb.MsgHeartbeatResp:
 		return len(m.Context) == 0
 	case pb.MsgPreVote, pb.MsgPreVoteResp, pb.MsgVote, pb.MsgVoteResp, pb.MsgTimeoutNow:
@@ -69,13 +71,13 @@ func isConsistent(m pb.Message, term, lastIndex uint64) bool {
 }
 
 // Every log starts with a snapshot, so the entry before the first one has a term.
-func entriesFollow(m pb.Message) bool {
-	index, term := m.Index, m.LogTerm
+func entriesFollow(m *pb.Message) bool {
+	index, term := m.GetIndex(), m.GetLogTerm()
 	for _, entry := range m.Entries {
-		if entry.Index != index+1 || entry.Term < term {
+		if entry.GetIndex() != index+1 || entry.GetTerm() < term {
 			return false
 		}
-		index, term = entry.Index, entry.Term
+		index, term = entry.GetIndex(), entry.GetTerm()
 	}
-	return m.LogTerm > 0 && term <= m.Term
+	return m.GetLogTerm() > 0 && term <= m.GetTerm()
 }
