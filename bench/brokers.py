@@ -180,7 +180,7 @@ class PeakMemory:
         while not self._over.wait(MEMORY_SAMPLE_SECONDS):
             self.mb = max(self.mb, self.broker.private_mb())
 
-    def __enter__(self) -> "PeakMemory":
+    def __enter__(self) -> PeakMemory:
         self._thread.start()
         return self
 

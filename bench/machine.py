@@ -44,7 +44,7 @@ def processes(directory: str = "/proc") -> list[Process]:
         try:
             with open(f"{directory}/{name}/stat", encoding="ascii", errors="replace") as stat:
                 head, tail = stat.read().rsplit(")", 1)
-        except (OSError, ValueError):
+        except OSError, ValueError:
             continue  # it has ended
         fields = tail.split()
         found.append(

@@ -51,7 +51,7 @@ def fetch_offset(port: int, group: str) -> int | None:
         answer = Client(port).call_encoded(
             9, 3, text(group) + struct.pack(">i", 1) + text(TOPIC) + struct.pack(">ii", 1, 0)
         )
-    except (OSError, EOFError):
+    except OSError, EOFError:
         return None
     if not answer.endswith(b"\0\0"):
         return None  # it is still reading the groups

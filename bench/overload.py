@@ -179,7 +179,7 @@ class WellBehavedClient:
             time.sleep(max(0, due - time.monotonic()))
             try:
                 one_round()
-            except (OSError, EOFError):
+            except OSError, EOFError:
                 self.errors += 1
             latencies.append(time.monotonic() - due)
         return 1000 * sorted(latencies)[len(latencies) * 99 // 100]

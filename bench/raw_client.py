@@ -129,7 +129,7 @@ def list_offsets(
     request += struct.pack(">i", partitions) + asked
     try:
         answer = Client(port).call_encoded(2, 1, request)
-    except (OSError, EOFError):
+    except OSError, EOFError:
         return None
     entries = list(struct.iter_unpack(">ihqq", answer[4 + len(text(topic)) + 4 :]))
     if any(error != 0 for _, error, _, _ in entries):

@@ -80,7 +80,7 @@ class Loads:
         }
         self.reader: subprocess.Popen[bytes] | None = None
 
-    def _start(self, name: str, workload: dict[str, object]) -> "subprocess.Popen[bytes]":
+    def _start(self, name: str, workload: dict[str, object]) -> subprocess.Popen[bytes]:
         arguments = [f"--{key}={value}" for key, value in workload.items()]
         with open(self._output(name), "wb") as out:
             return subprocess.Popen(

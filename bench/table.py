@@ -39,7 +39,7 @@ class Column(NamedTuple):
         median, least, most = map(number, (statistics.median(values), min(values), max(values)))
         return median if len(values) == 1 else f"{median} ({least}..{most})"
 
-    def over(self, other: "Column") -> "Column":
+    def over(self, other: Column) -> Column:
         """Round by round."""
         return Column(
             {

@@ -142,7 +142,7 @@ def produce(
     number: int,
     protocol: int,
     ready: Barrier,
-    results: "multiprocessing.Queue[list[float]]",
+    results: multiprocessing.Queue[list[float]],
 ) -> None:
     """Puts the seconds that each transaction took into `results`."""
     producer, found = Producer(flags, port, number, protocol), []

@@ -41,9 +41,11 @@ def same_value(theirs: Any, ours: Any) -> bool:
     if isinstance(theirs, float) and isinstance(ours, float):
         return theirs in (ours, *struct.unpack("f", struct.pack("f", ours)))
     if isinstance(theirs, dict) and isinstance(ours, dict):
-        return list(theirs) == list(ours) and all(map(same_value, theirs.values(), ours.values()))
+        return list(theirs) == list(ours) and all(
+            map(same_value, theirs.values(), ours.values(), strict=True)
+        )
     if isinstance(theirs, list) and isinstance(ours, list):
-        return len(theirs) == len(ours) and all(map(same_value, theirs, ours))
+        return len(theirs) == len(ours) and all(map(same_value, theirs, ours, strict=True))
     return type(theirs) is type(ours) and theirs == ours
 
 

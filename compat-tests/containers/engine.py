@@ -19,7 +19,7 @@ def answers(address: str) -> bool:
         else:
             host, _, port = place.rpartition(":")
             socket.create_connection((host, int(port)), SECONDS).close()
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return False
     return True
 

@@ -58,7 +58,7 @@ def run(case: Case, seed: int) -> str:
         with contextlib.ExitStack() as stack:
             scenario = Scenario(stack, folder, case, seed)
             outcome = scenario.run()
-    except (AssertionError, OSError):
+    except AssertionError, OSError:
         done = scenario.done if scenario else "nothing"
         log = (folder / "node-1/log").read_text(errors="replace")
         problems = "".join(re.findall(r"^[^I].*\n", log, re.MULTILINE)[-15:])

@@ -185,7 +185,7 @@ class Pending:
         """Waits for the answer, records and returns it."""
         try:
             answer = self._client.receive(self._api, self._version)
-        except (EOFError, ConnectionError):
+        except EOFError, ConnectionError:
             answer = None
             self._conversation.forget(self._client)
         self._conversation.record(self._step, self._api, answer)

@@ -51,7 +51,7 @@ class Producer:
             **{"ProducerId": self.id, "ProducerEpoch": self.epoch, **fields},
         )
 
-    def begin(self) -> "Producer":
+    def begin(self) -> Producer:
         answer = self.init()
         if answer and answer["ErrorCode"] == BUSY:
             self.init(why="again")

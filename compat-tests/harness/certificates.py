@@ -37,7 +37,7 @@ class Authority:
     """`ca.pem`, and NAME.pem with key and certificate for each NAME that was asked for."""
 
     def __init__(
-        self, folder: pathlib.Path, name: str = "ca", parent: "Authority | None" = None
+        self, folder: pathlib.Path, name: str = "ca", parent: Authority | None = None
     ) -> None:
         self.folder = folder
         self.name = name

@@ -47,7 +47,7 @@ class Record:
     timestamp: int = 0  # milliseconds; 0 lets the client choose, and is then not compared
 
     @staticmethod
-    def of(message: Any, with_timestamp: int) -> "Record":
+    def of(message: Any, with_timestamp: int) -> Record:
         timestamp = message.timestamp()[1] if with_timestamp else 0
         return Record(message.value(), message.key(), tuple(message.headers() or ()), timestamp)
 

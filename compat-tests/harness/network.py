@@ -16,7 +16,7 @@ import socket
 import struct
 import threading
 from collections.abc import Coroutine, Iterable, Iterator
-from typing import Any, TypeAlias
+from typing import Any
 
 from harness.ports import hold_port
 
@@ -28,10 +28,10 @@ HEAD = struct.Struct(">ihhih")
 PEER = re.compile(r"(?:raft-client-|broker-)?(\d+)(?:-|$)")
 CLIENTS = -1  # whoever is not a node
 
-Link: TypeAlias = tuple[int, int]  # from, to
-Address: TypeAlias = tuple[str, int]
-Stream: TypeAlias = tuple[asyncio.StreamReader, asyncio.StreamWriter]
-Directions: TypeAlias = list[Coroutine[Any, Any, None]]
+type Link = tuple[int, int]  # from, to
+type Address = tuple[str, int]
+type Stream = tuple[asyncio.StreamReader, asyncio.StreamWriter]
+type Directions = list[Coroutine[Any, Any, None]]
 
 
 def peer_of(client_id: str) -> int:

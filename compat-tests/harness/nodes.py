@@ -79,10 +79,10 @@ class Place:
     port: int
     relay_port: int
     network: Network | None = None  # that has the relay
-    second: "Place | None" = None  # the controller listener of a combined node
+    second: Place | None = None  # the controller listener of a combined node
 
     @property
-    def controller(self) -> "Place":
+    def controller(self) -> Place:
         """Of the node's controller listener."""
         return self.second or self
 

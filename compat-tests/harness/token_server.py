@@ -6,7 +6,7 @@ import http.server
 
 
 class TokenHandler(http.server.BaseHTTPRequestHandler):
-    server: "TokenServer"
+    server: TokenServer
 
     def do_POST(self) -> None:
         form = self.rfile.read(int(self.headers["Content-Length"])).decode()

@@ -8,7 +8,7 @@ from typing import TypeVar
 Found = TypeVar("Found")
 
 
-def wait_until(
+def wait_until[Found](
     condition: Callable[[], Found | None],
     what: str | Callable[[], str],
     seconds: float,

@@ -16,15 +16,14 @@ import ssl
 import struct
 import sys
 from collections.abc import Mapping, Sequence
-from typing import TypeAlias
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "protocol" / "gen"))
 from schema import Field, Message, contains, parse
 
 # What a field holds, and the fields of a message or a struct.
-Value: TypeAlias = "bool | int | float | str | bytes | Sequence[Value] | Fields | None"
-Fields: TypeAlias = Mapping[str, Value]
+type Value = bool | int | float | str | bytes | Sequence[Value] | Fields | None
+type Fields = Mapping[str, Value]
 
 ANSWER_SECONDS = 60
 NUMBERS = {

@@ -81,7 +81,7 @@ class SessionsTest(OverloadCase):
             secured = context.wrap_socket(client.socket, session=self.sessions.get(context))
             client.socket = secured
             response = client.call("DescribeLogDirs", 3)
-        except (OSError, EOFError):
+        except OSError, EOFError:
             return "refused"
         self.assertEqual(response["ErrorCode"], 0, "the principal is the certificate's")
         self.sessions[context] = secured.session

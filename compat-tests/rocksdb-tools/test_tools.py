@@ -220,7 +220,7 @@ def failure_of(case: str) -> str:
                     run_ldb(tool, arguments, database)
             data.start()
             data.check()
-    except (AssertionError, OSError):
+    except AssertionError, OSError:
         return traceback.format_exc()
     return ""
 

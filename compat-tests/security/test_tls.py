@@ -29,7 +29,7 @@ class TlsTest(SecurityCase):
     def accepts(self, pem: pathlib.Path | None = None) -> bool:
         try:
             return self.connect(client_context(pem)).call("ApiVersions", 0)["ErrorCode"] == 0
-        except (OSError, EOFError):
+        except OSError, EOFError:
             return False
 
     def combined_store(self, trusted: Authority) -> pathlib.Path:

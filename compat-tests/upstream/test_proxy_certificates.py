@@ -60,7 +60,7 @@ class ProxyCertificatesTest(ProxyCase):
         for name in self.certificates:
             try:
                 self.assertEqual(authenticate(self.connect_as(name, address), TOKEN), 0)
-            except (EOFError, ConnectionError, ssl.SSLError):
+            except EOFError, ConnectionError, ssl.SSLError:
                 continue
             names.add(name)
         return names

@@ -220,7 +220,7 @@ class ProxySecurityTest(ProxyCase, SecuredCase):
                 for client in clients:
                     client.receive("Fetch", 12)
                     fetches = turn + 1
-        except (EOFError, ConnectionError):
+        except EOFError, ConnectionError:
             delay_ms = (time.monotonic() - began) * 1000 - fetches * wait_ms
             if delay_ms < session_ms - wait_ms:
                 raise

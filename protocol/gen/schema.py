@@ -58,7 +58,7 @@ class Field:
     default: str | None = None
     entity: str | None = None
     flags: set[str] = dataclasses.field(default_factory=set)
-    fields: list["Field"] = dataclasses.field(default_factory=list)
+    fields: list[Field] = dataclasses.field(default_factory=list)
     comment: list[str] = dataclasses.field(default_factory=list)
 
     @property

@@ -59,7 +59,7 @@ class FieldDefinition(TypedDict, total=False):
     versions: str
     about: str
     default: str | int | float | None
-    fields: "list[FieldDefinition]"
+    fields: list[FieldDefinition]
     nullableVersions: str
     entityType: str
     ignorable: bool

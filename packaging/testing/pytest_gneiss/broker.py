@@ -103,7 +103,7 @@ class Broker:
         for process in reversed(self._processes):
             process.stop()
 
-    def __enter__(self) -> "Broker":
+    def __enter__(self) -> Broker:
         return self
 
     def __exit__(self, *_: object) -> None:

@@ -44,7 +44,7 @@ def gneiss(request: pytest.FixtureRequest) -> Iterator[Broker]:
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
+def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any]:
     """Shows the log of each broker fixture when a test fails."""
     report = (yield).get_result()
     if report.failed:
