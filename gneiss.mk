@@ -3,7 +3,7 @@
 # (docs/inspecting-data.md). RocksDB's CMake build reads it too, so each value has to stay on one line.
 gneiss_SOURCES = engine/plugin/registration.cc engine/rocks/batch_properties.cc engine/rocks/log_filter.cc engine/rocks/time_marks.cc engine/format/format.cc protocol/base/base64.cc protocol/base/crc32c.cc protocol/base/result.cc protocol/base/uuid.cc protocol/records/record_batch.cc
 gneiss_FUNC = register_gneiss
-gneiss_LIBS = glog isal
+gneiss_LIBS = crypto glog isal
 gneiss_LDFLAGS = $(addprefix -l,$(gneiss_LIBS))
 gneiss_COMPILE_FLAGS = -std=c++23 -DGLOG_USE_GLOG_EXPORT -Wno-error
 

@@ -282,7 +282,7 @@ FOLDERS = {
     "protocol/records": "",
     "protocol/messages": "wire",  # generated from protocol/schema
     "protocol/wire": "",
-    "protocol/base": "",
+    "protocol/base": "<openssl>",
 }
 # fmt: on
 # What all folders of a tree may include besides, if it stands below them.

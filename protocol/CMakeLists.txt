@@ -2,11 +2,11 @@
 
 gneiss_library(gneiss_base
   SOURCES base/base64.cc base/clock.cc base/crc32c.cc base/fragment.cc base/guarded_clock.cc
-          base/lost_pages.cc
+          base/hex.cc base/lost_pages.cc base/utc_text.cc
           base/disk_wait.cc base/java_double.cc base/json_string.cc base/process_limits.cc
           base/nearest_name.cc base/pages.cc base/process_memory.cc base/result.cc base/text.cc
           base/page_tables.cc base/unmap.cc base/utf8.cc base/uuid.cc base/worker.cc
-  DEPS glog::glog ${GNEISS_ISAL} Threads::Threads)
+  DEPS glog::glog ${GNEISS_ISAL} OpenSSL::Crypto Threads::Threads)
 
 gneiss_test(base_test
   SOURCES base/base64_test.cc base/crc32c_test.cc base/process_memory_test.cc base/text_test.cc

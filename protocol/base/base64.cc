@@ -3,80 +3,67 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <cstdint>
+
+#include <openssl/evp.h>
 
 namespace gneiss {
 namespace {
 
-constexpr std::string_view kStandardAlphabet =
+constexpr std::string_view kBase64Alphabet =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-constexpr std::string_view kUrlAlphabet =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
-enum class UnusedBits { kMustBeZero, kIgnored };
+using Base64Coder = int(unsigned char*, const unsigned char*, int);
 
-std::string EncodeUnpadded(std::string_view bytes, std::string_view alphabet) {
-  std::string text;
-  text.reserve((bytes.size() + 2) / 3 * 4);
-  std::uint32_t bits = 0;
-  int count = 0;
-  for (const char byte : bytes) {
-    bits = (bits << 8) | static_cast<unsigned char>(byte);
-    count += 8;
-    while (count >= 6) {
-      count -= 6;
-      text += alphabet[(bits >> count) & 63];
-    }
-  }
-  if (count > 0) text += alphabet[(bits << (6 - count)) & 63];
-  return text;
+std::string CodeBase64(Base64Coder coder, std::string_view from, std::size_t size) {
+  std::string to(size, '\0');  // the encoder also writes the terminator
+  coder(reinterpret_cast<unsigned char*>(to.data()),
+        reinterpret_cast<const unsigned char*>(from.data()), static_cast<int>(from.size()));
+  return to;
 }
 
-std::optional<std::string> DecodeUnpadded(std::string_view text, std::string_view alphabet,
-                                          UnusedBits unused) {
-  if (text.size() % 4 == 1) return std::nullopt;
-  std::string bytes;
-  bytes.reserve(text.size() * 3 / 4);
-  std::uint32_t bits = 0;
-  int count = 0;
-  for (const char c : text) {
-    const std::size_t value = alphabet.find(c);
-    if (value == std::string_view::npos) return std::nullopt;
-    bits = (bits << 6) | static_cast<std::uint32_t>(value);
-    count += 6;
-    if (count < 8) continue;
-    count -= 8;
-    bytes += static_cast<char>(bits >> count & 0xff);
-  }
-  if (unused == UnusedBits::kMustBeZero && (bits & ((1U << count) - 1)) != 0) return std::nullopt;
+std::string WithAlphabet(std::string_view text, std::string_view from, std::string_view to) {
+  std::string changed(text);
+  for (std::size_t i = 0; i < from.size(); ++i) std::ranges::replace(changed, from[i], to[i]);
+  return changed;
+}
+
+// OpenSSL would skip whitespace, and take "=" anywhere.
+std::optional<std::string> DecodeUnpadded(std::string text) {
+  if (text.size() % 4 == 1 || text.find_first_not_of(kBase64Alphabet) != text.npos)
+    return std::nullopt;
+  const std::size_t size = text.size() * 3 / 4;
+  text.resize((text.size() + 3) / 4 * 4, '=');
+  std::string bytes = CodeBase64(::EVP_DecodeBlock, text, text.size() / 4 * 3);
+  bytes.resize(size);
   return bytes;
 }
 
 }  // namespace
 
 std::string Base64(std::string_view bytes) {
-  std::string text = EncodeUnpadded(bytes, kStandardAlphabet);
-  while (text.size() % 4 != 0) text += '=';
-  return text;
+  return CodeBase64(::EVP_EncodeBlock, bytes, (bytes.size() + 2) / 3 * 4);
 }
 
-std::string Base64Url(std::string_view bytes) { return EncodeUnpadded(bytes, kUrlAlphabet); }
+std::string Base64Url(std::string_view bytes) {
+  const std::string text = Base64(bytes);
+  return WithAlphabet(std::string_view(text).substr(0, text.find('=')), "+/", "-_");
+}
 
 std::optional<std::string> FromBase64(std::string_view text) {
-  if (text.size() % 4 != 0) return std::nullopt;
-  for (int padding = 0; padding < 2 && text.ends_with('='); ++padding) text.remove_suffix(1);
-  return DecodeUnpadded(text, kStandardAlphabet, UnusedBits::kMustBeZero);
+  const std::optional<std::string> bytes =
+      DecodeUnpadded(std::string(text.substr(0, text.find('='))));
+  return bytes && Base64(*bytes) == text ? bytes : std::nullopt;
 }
 
 std::optional<std::string> FromBase64Url(std::string_view text) {
-  return DecodeUnpadded(text, kUrlAlphabet, UnusedBits::kIgnored);
+  if (text.contains('+') || text.contains('/')) return std::nullopt;
+  return DecodeUnpadded(WithAlphabet(text, "-_", "+/"));
 }
 
 std::optional<std::string> FromUnpaddedBase64(std::string_view text) {
-  std::string standard(text);
-  std::ranges::replace(standard, '-', '+');
-  std::ranges::replace(standard, '_', '/');
-  return DecodeUnpadded(standard, kStandardAlphabet, UnusedBits::kMustBeZero);
+  const std::string standard = WithAlphabet(text, "-_", "+/");
+  const std::optional<std::string> bytes = DecodeUnpadded(standard);
+  return bytes && Base64(*bytes).starts_with(standard) ? bytes : std::nullopt;
 }
 
 }  // namespace gneiss

@@ -21,8 +21,8 @@ TEST(Base64Test, KnownVectorsEncodeAndDecode) {
 }
 
 TEST(Base64Test, StandardDecoderRejectsNonCanonicalInput) {
-  for (const char* text :
-       {"Z", "Zg", "Zg=", "Zh==", "Zm9=", "Z===", "Zg==Zg==", "Zm 9", "====", "-_-_"}) {
+  for (const char* text : {"Z", "Zg", "Zg=", "Zh==", "Zm9=", "Z===", "Zg==Zg==", "Zm 9",
+                           "====", "-_-_", " Zg=", "Z=g="}) {
     EXPECT_FALSE(FromBase64(text).has_value()) << text;
   }
 }

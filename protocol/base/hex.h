@@ -12,16 +12,7 @@
 namespace gneiss {
 
 // Two lower-case digits per byte.
-inline std::string ToHex(std::string_view bytes) {
-  constexpr std::string_view kAlphabet = "0123456789abcdef";
-  std::string text;
-  text.reserve(2 * bytes.size());
-  for (const char byte : bytes) {
-    text += kAlphabet[static_cast<std::uint8_t>(byte) / 16U];
-    text += kAlphabet[static_cast<std::uint8_t>(byte) % 16U];
-  }
-  return text;
-}
+std::string ToHex(std::string_view bytes);
 
 // As java.util.UUID writes it: 8-4-4-4-12 digits.
 inline std::string JavaUuidText(const Uuid& id) {

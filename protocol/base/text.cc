@@ -2,6 +2,7 @@
 #include "protocol/base/text.h"
 
 #include <cstddef>
+#include <ranges>
 
 namespace gneiss {
 namespace {
@@ -42,6 +43,10 @@ std::string LowerCase(std::string_view text) {
   std::string lower(text);
   for (char& c : lower) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
   return lower;
+}
+
+std::string JoinStrings(const std::vector<std::string>& strings, std::string_view separator) {
+  return strings | std::views::join_with(separator) | std::ranges::to<std::string>();
 }
 
 }  // namespace gneiss

@@ -28,17 +28,15 @@ std::vector<std::string_view> Split(std::string_view text, char separator);
 std::string UpperCase(std::string_view text);
 std::string LowerCase(std::string_view text);
 
+// Not a template, since each instantiation of join_with takes a tenth of a second to compile.
+std::string JoinStrings(const std::vector<std::string>& strings, std::string_view separator);
+
 // Joins format(item) of all items.
 template <class Items, class Format>
 std::string Join(const Items& items, std::string_view separator, Format format) {
-  std::string joined;
-  bool first = true;
-  for (const auto& item : items) {
-    if (!first) joined += separator;
-    first = false;
-    joined += format(item);
-  }
-  return joined;
+  std::vector<std::string> strings;
+  for (const auto& item : items) strings.push_back(std::string(format(item)));
+  return JoinStrings(strings, separator);
 }
 
 // Joins strings, or integers in decimal.

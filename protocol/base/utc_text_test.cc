@@ -14,5 +14,15 @@ TEST(UtcTextTest, TheYears1970To9999AreDatesAndTheRestNumbers) {
   EXPECT_EQ(UtcText(-1), "-1");
 }
 
+TEST(UtcTextTest, ADateTimeIsReadBackAndMustExist) {
+  EXPECT_EQ(UtcDateTime(-62'135'596'800), "0001-01-01T00:00:00");
+  EXPECT_EQ(ParseUtcDateTime("0001-01-01T00:00:00"), -62'135'596'800);
+  EXPECT_EQ(ParseUtcDateTime("1970-1-2T0:0:1.999Z"), 86'401);
+  for (const char* text : {"", "2026-02-29T00:00:00", "2026-01-01T24:00:00", "2026-01-01T00:60:00",
+                           "2026-01-01 00:00:00", "2026-01-01"}) {
+    EXPECT_EQ(ParseUtcDateTime(text), std::nullopt) << text;
+  }
+}
+
 }  // namespace
 }  // namespace gneiss

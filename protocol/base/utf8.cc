@@ -5,7 +5,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <format>
 #include <iterator>
+
+#include <boost/locale/utf.hpp>
 
 #include "protocol/base/big_endian.h"
 
@@ -16,7 +19,8 @@ std::uint8_t ByteAt(std::string_view text, std::size_t at) {
   return static_cast<std::uint8_t>(text[at]);
 }
 
-// What stands at the front of a text: one character, or bytes that begin none.
+// What stands at the front of a text: one character, or bytes that begin none. Boost.Locale would
+// divide invalid bytes otherwise than Java.
 struct Sequence {
   std::size_t size;
   bool is_valid;
@@ -40,15 +44,12 @@ Sequence FirstSequence(std::string_view text) {
   return {size, !is_surrogate};
 }
 
+using Utf8 = boost::locale::utf::utf_traits<char>;
+
 // REQUIRES: `character` is a valid sequence.
 char32_t CodeOf(std::string_view character) {
-  const std::uint8_t lead = ByteAt(character, 0);
-  if (character.size() == 1) return lead;
-  char32_t code = lead & (0xffU >> (character.size() + 1));
-  for (std::size_t i = 1; i < character.size(); ++i) {
-    code = (code << 6) | (ByteAt(character, i) & 0x3fU);
-  }
-  return code;
+  const char* first = character.data();
+  return Utf8::decode_valid(first);
 }
 
 // Control characters, blanks that do not look like one, and what turns the direction of writing.
@@ -64,24 +65,15 @@ bool IsUnseen(char32_t code) {
       kUnseen, [code](const Range& range) { return code >= range.first && code <= range.last; });
 }
 
-void AppendHex(char32_t value, int digits, std::string& out) {
-  for (int shift = 4 * (digits - 1); shift >= 0; shift -= 4) {
-    out += "0123456789abcdef"[(value >> shift) & 15];
-  }
-}
-
 void AppendSpelledOut(char32_t code, std::string& out) {
   constexpr std::string_view kNamed = "\t\n\r";
   const std::size_t named = code < 0x80 ? kNamed.find(static_cast<char>(code)) : kNamed.npos;
   if (named != kNamed.npos) {
     out += '\\';
     out += "tnr"[named];
-  } else if (code < 0x80) {
-    out += "\\x";
-    AppendHex(code, 2, out);
   } else {
-    out += "\\u";
-    AppendHex(code, 4, out);
+    out += std::format("\\{}{:0{}x}", code < 0x80 ? 'x' : 'u', std::uint32_t{code},
+                       code < 0x80 ? 2 : 4);
   }
 }
 
@@ -127,26 +119,7 @@ std::string_view Utf8Prefix(std::string_view text, std::size_t bytes_max) {
   return text.substr(0, bytes_max);
 }
 
-void AppendUtf8(char32_t code, std::string& out) {
-  const auto continuation = [&out, code](int shift) {
-    out += static_cast<char>(0x80 | ((code >> shift) & 0x3f));
-  };
-  if (code < 0x80) {
-    out += static_cast<char>(code);
-  } else if (code < 0x800) {
-    out += static_cast<char>(0xc0 | (code >> 6));
-    continuation(0);
-  } else if (code < 0x10000) {
-    out += static_cast<char>(0xe0 | (code >> 12));
-    continuation(6);
-    continuation(0);
-  } else {
-    out += static_cast<char>(0xf0 | (code >> 18));
-    continuation(12);
-    continuation(6);
-    continuation(0);
-  }
-}
+void AppendUtf8(char32_t code, std::string& out) { Utf8::encode(code, std::back_inserter(out)); }
 
 void AppendUtf16AsUtf8(std::string_view bytes, std::endian order, std::string& out) {
   const auto unit = [&](std::size_t at) -> char32_t {
@@ -170,10 +143,8 @@ std::string PrintableText(std::string_view text) {
     const Sequence first = FirstSequence(text);
     const std::string_view bytes = text.substr(0, first.size);
     if (!first.is_valid) {
-      for (const char byte : bytes) {
-        out += "\\x";
-        AppendHex(static_cast<std::uint8_t>(byte), 2, out);
-      }
+      for (const char byte : bytes)
+        out += std::format("\\x{:02x}", static_cast<std::uint8_t>(byte));
     } else if (const char32_t code = CodeOf(bytes); IsUnseen(code)) {
       AppendSpelledOut(code, out);
     } else {

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdio>
 #include <ctime>
+#include <format>
 #include <string>
 #include <string_view>
 
@@ -13,6 +14,7 @@
 #include <unistd.h>
 
 #include "protocol/base/json_string.h"
+#include "protocol/base/utc_text.h"
 #include "protocol/base/utf8.h"
 #include "server/base/text.h"
 
@@ -46,10 +48,7 @@ bool logs_as_json = false;  // set before there are other threads
 std::string UtcTimeText() {
   timespec now{};
   ::clock_gettime(CLOCK_REALTIME, &now);
-  std::tm parts{};
-  std::array<char, 32> text{};
-  std::strftime(text.data(), text.size(), "%FT%T.", ::gmtime_r(&now.tv_sec, &parts));
-  return text.data() + std::to_string(1'000'000 + now.tv_nsec / 1000).substr(1) + "Z";
+  return std::format("{}.{:06}Z", UtcDateTime(now.tv_sec), now.tv_nsec / 1000);
 }
 
 // The message is spelled out as in the text format, since it is shown again after parsing.

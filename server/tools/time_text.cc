@@ -6,6 +6,7 @@
 
 #include <re2/re2.h>
 
+#include "protocol/base/utc_text.h"
 #include "server/tools/options.h"
 
 namespace gneiss::tools {
@@ -28,31 +29,23 @@ std::optional<std::chrono::minutes> ParseZone(const std::string& text) {
 }  // namespace
 
 std::optional<std::int64_t> ParseDateTime(const std::string& text) {
-  namespace chrono = std::chrono;
+  // Java also takes blanks and any number of zeros before a field.
   const std::string field = R"([ \t]*0*(\d{1,2}))";
-  const RE2 pattern(R"((?s)[ \t]*0*(\d{1,4})-)" + field + "-" + field + "T" + field + ":" + field +
-                    ":" + field + R"(\.[ \t]*(\d+)[ \t]*(.*))");
-  int year = 0;
-  unsigned month = 0;
-  unsigned day = 0;
-  int hour = 0;
-  int minute = 0;
-  int second = 0;
+  const RE2 pattern(R"((?s)[ \t]*0*([1-9]\d{0,3})-)" + field + "-" + field + "T" + field + ":" +
+                    field + R"(:[ \t]*0*([0-5]?\d)\.[ \t]*(\d+)[ \t]*(.*))");
+  std::string local;
   std::string fraction;
   std::string zone_text;
-  if (!RE2::FullMatch(text, pattern, &year, &month, &day, &hour, &minute, &second, &fraction,
-                      &zone_text)) {
+  void* const skip = nullptr;
+  if (!RE2::FullMatch(text, pattern, skip, skip, skip, skip, skip, skip, &fraction, &zone_text) ||
+      !RE2::Extract(text, pattern, R"(\1-\2-\3T\4:\5:\6)", &local)) {
     return std::nullopt;
   }
-  const chrono::year_month_day date{chrono::year(year), chrono::month(month), chrono::day(day)};
-  const std::optional<chrono::minutes> zone = ParseZone(zone_text);
-  if (!zone || !date.ok() || year == 0 || hour > 23 || minute > 59 || second > 59) {
-    return std::nullopt;
-  }
+  const std::optional<std::int64_t> seconds = ParseUtcDateTime(local);
+  const std::optional<std::chrono::minutes> zone = ParseZone(zone_text);
+  if (!seconds || !zone) return std::nullopt;
   fraction.resize(3, '0');
-  const auto time = chrono::sys_days(date) + chrono::hours(hour) + chrono::minutes(minute) +
-                    chrono::seconds(second) + chrono::milliseconds(*ParseInt(fraction)) - *zone;
-  return time.time_since_epoch().count();
+  return (*seconds - 60 * zone->count()) * 1000 + *ParseInt(fraction);
 }
 
 std::optional<std::chrono::milliseconds> ParseDuration(const std::string& text) {

@@ -9,6 +9,7 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
 
+#include "protocol/base/utc_text.h"
 #include "server/base/read_file.h"
 #include "server/base/text.h"
 #include "server/remote/aws/s3_client.h"
@@ -25,10 +26,10 @@ bool FitsHeader(const std::string& text) { return RE2::FullMatch(text, "[ -~]*")
 
 Result<S3Keys> KeysOf(const TextByName& field, const char* token_name) {
   S3Keys keys{field("AccessKeyId"), field("SecretAccessKey"), field(token_name)};
-  std::tm utc{};
-  if (!keys.IsValid() || ::strptime(field("Expiration").c_str(), "%FT%T", &utc) == nullptr)
+  const std::optional<std::int64_t> expires_at = ParseUtcDateTime(field("Expiration"));
+  if (!keys.IsValid() || !expires_at)
     return Fail(Errc::kStorage, "the response has no valid credentials");
-  keys.expires_at = ::timegm(&utc) * 1000;
+  keys.expires_at = *expires_at * 1000;
   return keys;
 }
 
@@ -147,7 +148,7 @@ Result<CredentialsSource> MakeCredentialsSource(const std::string& kind, const s
                                                 const std::string& setting) {
   Result<CredentialsSource> source = kind == "web-identity" ? WebIdentitySource(region, variable)
                                      : kind == "container"  ? ContainerSource(variable)
-                                     : kind == "instance"   ? InstanceSource(variable)
+                                     : kind == "instance" ? InstanceSource(variable)
                                                           : Fail(Errc::kInvalidArgument, "unknown");
   if (!source) source.error().detail.insert(0, setting + "=" + kind + ": ");
   return source;
