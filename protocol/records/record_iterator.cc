@@ -11,8 +11,8 @@
 namespace gneiss::records {
 namespace {
 
-std::optional<std::string_view> TextAt(std::span<const std::byte> bytes, std::size_t at,
-                                       std::int32_t size) {
+[[gnu::always_inline]] inline std::optional<std::string_view> TextAt(
+    std::span<const std::byte> bytes, std::size_t at, std::int32_t size) {
   if (size < 0) return std::nullopt;
   return AsText(bytes.subspan(at, static_cast<std::size_t>(size)));
 }
@@ -68,7 +68,7 @@ Status RecordIterator::CheckOffset(std::int32_t offset_delta) const {
 }
 
 Result<std::optional<RecordView>> RecordIterator::Next() {
-  if (index_ >= header_.record_count) {
+  if (index_ >= header_.record_count) [[unlikely]] {
     if (header_.record_count >= 0 && position_ == plain_.size()) return std::nullopt;
     return Fail(Errc::kInvalidRecord, std::to_string(plain_.size() - position_) +
                                           " bytes after record count " +
@@ -76,24 +76,22 @@ Result<std::optional<RecordView>> RecordIterator::Next() {
   }
   SpanSource source(plain_, position_);
   RecordLayout layout;
-  if (!ReadRecordLayout(source, layout)) {
+  if (!ReadRecordLayout(source, layout)) [[unlikely]] {
     return Fail(Errc::kInvalidRecord, "record " + std::to_string(index_) + " at " +
                                           std::to_string(position_) + " does not fit the " +
                                           std::to_string(plain_.size()) + " bytes of its batch");
   }
   GNEISS_RETURN_IF_ERROR(CheckOffset(layout.offset_delta));
 
-  RecordView record;
-  record.index = index_++;
-  record.offset = header_.base_offset + layout.offset_delta;
-  record.timestamp = header_.TimeOf(layout.timestamp_delta);
-  record.key = TextAt(plain_, layout.key_at, layout.key_size);
-  record.value = TextAt(plain_, layout.value_at, layout.value_size);
-  record.headers = HeaderRange(plain_.subspan(layout.headers_at, layout.end - layout.headers_at),
-                               layout.header_count);
   position_ = layout.end;
   previous_delta_ = layout.offset_delta;
-  return record;
+  // Built in place: a copy would have to wait for each of these narrow stores.
+  return Result<std::optional<RecordView>>(
+      std::in_place, std::in_place, index_++, header_.base_offset + layout.offset_delta,
+      header_.TimeOf(layout.timestamp_delta), TextAt(plain_, layout.key_at, layout.key_size),
+      TextAt(plain_, layout.value_at, layout.value_size),
+      HeaderRange(plain_.subspan(layout.headers_at, layout.end - layout.headers_at),
+                  layout.header_count));
 }
 
 }  // namespace gneiss::records

@@ -43,8 +43,13 @@ class SpanSource {
   bool AtEnd() { return at_ == end_; }
   std::span<const std::byte> buffered() const { return {at_, end_}; }
 
-  bool ReadVarint(std::int32_t& value) { return Advance(records::ReadVarint(at_, end_, value)); }
-  bool ReadVarlong(std::int64_t& value) { return Advance(records::ReadVarlong(at_, end_, value)); }
+  // After a few checks that may return, GCC takes a call for rare and would not inline it.
+  [[gnu::always_inline, gnu::flatten]] bool ReadVarint(std::int32_t& value) {
+    return Advance(records::ReadVarint(at_, end_, value));
+  }
+  [[gnu::always_inline, gnu::flatten]] bool ReadVarlong(std::int64_t& value) {
+    return Advance(records::ReadVarlong(at_, end_, value));
+  }
   bool Skip(std::size_t size) {
     if (size > static_cast<std::size_t>(end_ - at_)) return false;
     at_ += size;

@@ -207,7 +207,7 @@ class RecordCheck {
     return taken;
   }
 
-  void Check(std::int32_t index, const RecordLayout& record) {
+  [[gnu::always_inline]] void Check(std::int32_t index, const RecordLayout& record) {
     const TimestampMs timestamp = AddWrapping(header_.base_timestamp, record.timestamp_delta);
     if (timestamp > max_timestamp_) {
       max_timestamp_ = timestamp;
@@ -224,15 +224,15 @@ class RecordCheck {
     }
   }
 
-  void AddTimestampError(std::int32_t index, TimestampMs timestamp) {
+  [[gnu::cold]] void AddTimestampError(std::int32_t index, TimestampMs timestamp) {
     timestamp_error_ = true;
     AddError(index, "timestamp " + std::to_string(timestamp) + " is outside " +
                         std::to_string(earliest_) + " to " + std::to_string(latest_));
   }
 
-  void AddError(std::int32_t index, std::string text) {
+  [[gnu::cold]] void AddError(std::int32_t index, std::string_view text) {
     if (errors_.size() < kRecordErrorsMax) {
-      errors_.push_back({.index = index, .text = std::move(text)});
+      errors_.push_back({.index = index, .text = std::string(text)});
     }
   }
 
