@@ -23,7 +23,7 @@ dependencies:
   - expat=2.8.5
   - gflags=2.3.1
   - glog=0.7.1
-  - isa-l=2.32.1
+  - isa-l=2.30.0  # of its rate, 2.31 has 0.58 for CRCs, and 2.32 has 0.48 for large gzip batches
   - krb5=1.22.2
   - libboost-devel=1.91.0
   - libcurl=8.23.0
