@@ -65,7 +65,9 @@ if(GNEISS_WERROR)
 endif()
 add_compile_options(-ffunction-sections -fdata-sections)  # libgneiss.so drops what it does not use
 if(NOT DEFINED CMAKE_LINKER_TYPE)
-  set(CMAKE_LINKER_TYPE MOLD)
+  # The other two avoid GCC's linker scripts with AS_NEEDED, which mold 2 cannot read.
+  add_link_options(-fuse-ld=mold
+    "$<$<CXX_COMPILER_ID:GNU>:-shared-libgcc;-fno-link-libatomic>")
 endif()
 if(GNEISS_SANITIZE)
   add_compile_options(-fsanitize=${GNEISS_SANITIZE} -fno-omit-frame-pointer
