@@ -156,7 +156,7 @@ function(gneiss_add_test_programs)
 endfunction()
 
 # gneiss_fuzzer(NAME SOURCES fuzz_x.cc CORPUS dir [RUNS n] DEPS target ...): with GNEISS_LIBFUZZER a
-# libFuzzer program; otherwise a ctest entry that replays the corpus plus seeded mutations of it,
+# libFuzzer program; otherwise a long ctest entry that replays the corpus plus seeded mutations of it,
 # RUNS of them where one run takes long.
 function(gneiss_fuzzer name)
   if(NOT GNEISS_TESTS)
@@ -177,6 +177,8 @@ function(gneiss_fuzzer name)
     endif()
     add_test(NAME ${name} COMMAND ${name} ${ARG_CORPUS} ${ARG_RUNS})
     set_tests_properties(${name} PROPERTIES TIMEOUT 300 LABELS fuzzer)
+    gneiss_long_test(${name} 5)
+    gneiss_build_for_long_tests(${name})
     gneiss_sanitized_test(${name})
   endif()
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)

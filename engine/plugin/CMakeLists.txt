@@ -69,4 +69,5 @@ if(GNEISS_TESTS AND NOT GNEISS_SANITIZE)
             ${PROJECT_BINARY_DIR} ${CMAKE_CXX_COMPILER})
   set_tests_properties(plugin_in_other_programs PROPERTIES TIMEOUT 300
     ENVIRONMENT "GNEISS_CONDA=${GNEISS_CONDA}")
+  gneiss_long_test(plugin_in_other_programs 40)
 endif()
