@@ -27,7 +27,7 @@ dependencies:
   - krb5=1.22.2
   - libboost-devel=1.91.0
   - libcurl=8.23.0
-  - libprotobuf=7.35.1
+  - libprotobuf=3.21.12  # 7.35 refuses stored schemas: map_entry, names like 2nd, 32 nested messages
   - lz4-c=1.10.0
   - openssl=3.6.5  # libcurl is not built for 4 yet
   - prometheus-cpp=1.3.0

@@ -42,7 +42,7 @@ struct ExtraOptions {
 };
 
 ExtraOptions ExtraOptionsOf(const pb::Message& proto) {
-  const std::string_view type = proto.GetDescriptor()->name();
+  const std::string& type = proto.GetDescriptor()->name();
   if (type == "FileOptions") return {"confluent.file_meta"};
   if (type == "MessageOptions") return {"confluent.message_meta"};
   if (type == "FieldOptions") return {"confluent.field_meta", 16};
@@ -56,7 +56,7 @@ std::vector<std::string> StringsAt(const pb::UnknownFieldSet& set, int number) {
   for (int i = 0; i < set.field_count(); ++i) {
     const pb::UnknownField& field = set.field(i);
     if (field.number() == number && field.type() == pb::UnknownField::TYPE_LENGTH_DELIMITED) {
-      strings.emplace_back(field.length_delimited());
+      strings.push_back(field.length_delimited());
     }
   }
   return strings;
@@ -99,7 +99,7 @@ std::string WriteMeta(const OptionValue& value, std::span<const MetaField> field
     }
   }
   std::string bytes;
-  (void)set.SerializeToString(&bytes);
+  set.SerializeToString(&bytes);
   return bytes;
 }
 
@@ -142,8 +142,8 @@ void WriteDescriptorOptions(const Options& options, pb::Message& proto) {
     if (field == nullptr || value == nullptr) continue;
     const bool is_string = field->type() == pb::FieldDescriptor::TYPE_STRING;
     // A value of the wrong type leaves the option unset.
-    (void)pb::TextFormat::ParseFieldValueFromString(
-        is_string ? QuotedString(value->text) : value->text, field, &proto);
+    pb::TextFormat::ParseFieldValueFromString(is_string ? QuotedString(value->text) : value->text,
+                                              field, &proto);
   }
   const ExtraOptions extra = ExtraOptionsOf(proto);
   pb::UnknownFieldSet& unknown = *proto.GetReflection()->MutableUnknownFields(&proto);

@@ -5,7 +5,6 @@
 #include <set>
 
 #include "server/registry/protobuf/descriptor_options.h"
-#include "server/registry/protobuf/protobuf_releases.h"
 
 namespace gneiss::registry::protobuf {
 namespace {
@@ -121,7 +120,7 @@ void WriteService(const Service& service, pb::ServiceDescriptorProto& proto) {
 }  // namespace
 
 std::string SerializeDescriptor(const FileSet& files) {
-  const LogSilencer silencer;
+  const pb::LogSilencer silencer;
   const ProtoFile& file = files.last();
   pb::FileDescriptorProto proto;
   proto.set_name("default");

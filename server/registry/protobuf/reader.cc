@@ -11,7 +11,6 @@
 #include "server/registry/protobuf/confluent_grammar.h"
 #include "server/registry/protobuf/descriptor_options.h"
 #include "server/registry/protobuf/printer.h"
-#include "server/registry/protobuf/protobuf_releases.h"
 #include "server/registry/protobuf/source_text.h"
 
 namespace gneiss::registry::protobuf {
@@ -289,7 +288,7 @@ ProtoFile FromDescriptor(const pb::FileDescriptorProto& descriptor) {
 
 Result<ProtoFile> ReadProtoFile(std::string_view text, WorkBudget& budget) {
   if (text.size() > kSchemaBytesMax) return Fail(Errc::kInvalidArgument, "the schema is too large");
-  const LogSilencer silencer;
+  const pb::LogSilencer silencer;
   const std::optional<std::string> bytes =
       text.ends_with('=') ? FromBase64(text) : FromUnpaddedBase64(text);
   pb::FileDescriptorProto descriptor;

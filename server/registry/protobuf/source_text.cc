@@ -64,7 +64,7 @@ class ParserInput {
 
 }  // namespace
 
-void SourceText::FirstError::Add(int line, int column, std::string_view message) {
+void SourceText::FirstError::AddError(int line, int column, const std::string& message) {
   if (text) return;
   text = "line " + std::to_string(line + 1) + ", column " + std::to_string(column + 1) + ": " +
          MendedUtf8(message, kNameBytesMax);
@@ -150,7 +150,7 @@ bool SourceText::TakeIf(std::string_view text) {
 }
 
 void SourceText::Refuse(const std::string& message) {
-  error_.Add(Peek().line, Peek().column, message);
+  error_.AddError(Peek().line, Peek().column, message);
 }
 
 // Skips one token, or all up to the bracket that closes it.

@@ -9,7 +9,6 @@
 
 #include "protocol/base/result.h"
 #include "server/registry/protobuf/proto_file.h"
-#include "server/registry/protobuf/protobuf_releases.h"
 #include "server/registry/schema/limits.h"
 
 namespace gneiss::registry::protobuf {
@@ -39,8 +38,8 @@ class SourceText {
  private:
   using Tokenizer = pb::io::Tokenizer;
 
-  struct FirstError : ParserErrors {
-    void Add(int line, int column, std::string_view message) override;
+  struct FirstError : pb::io::ErrorCollector {
+    void AddError(int line, int column, const std::string& message) override;
     std::optional<std::string> text;
   };
 
