@@ -38,9 +38,9 @@ dependencies:
   - zlib=1.3.2
   - zstd=1.5.7
   # group: raft
-  - go-nocgo=1.26.3  # the latest there, which downloads the Go of go.mod; cgo works with it
+  - go-nocgo=1.26.3  # the latest there; install.sh fetches the Go of go.mod with it
   # group: package
-  - maven=3.9.16
+  - maven=3.9.16  # the latest there; install.sh fetches 3.10 with it
   - openjdk=25.0.2
   - patchelf=0.19.2
   # group: arm64-gcc

@@ -62,7 +62,7 @@ class OracleCase(unittest.TestCase):
     def setUp(self) -> None:
         try:
             self.program = packages.go_program(WORK_DIR, GO)
-        except (packages.TooOldError, FileNotFoundError) as error:
+        except FileNotFoundError as error:
             self.skipTest(str(error))
 
     def prepare(self) -> None:

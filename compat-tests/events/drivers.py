@@ -37,7 +37,7 @@ def _command(client: str) -> list[str]:
     if client == "franz-go":
         try:
             return [str(packages.go_program(work_dir, HERE / "go"))]
-        except (packages.TooOldError, FileNotFoundError) as error:
+        except FileNotFoundError as error:
             raise unittest.SkipTest(f"franz-go: {error}") from error
     if not java_programs.is_installed():
         raise unittest.SkipTest("needs Java")

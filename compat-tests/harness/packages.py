@@ -41,10 +41,6 @@ class UnreachableError(SystemExit, unittest.SkipTest):
         self.code = SKIPPED
 
 
-class TooOldError(Exception):
-    """The compiler is older than what the packages need."""
-
-
 def classpath(work_dir: str | pathlib.Path, pom: str | pathlib.Path, **properties: str) -> str:
     """The class path (":"-joined archives) of everything that the Maven file `pom` names.
 
@@ -104,12 +100,7 @@ def go_program(work_dir: str | pathlib.Path, source: pathlib.Path) -> pathlib.Pa
     """The program of the module in `source`, compiled."""
     with locked(work_dir, "go"):
         program = pathlib.Path(work_dir).resolve() / f"go-{_digest(str(source).encode())}"
-        environment = {**os.environ, "GOTOOLCHAIN": "local"}  # or it would fetch another compiler
-        version = subprocess.check_output(["go", "version"], env=environment, text=True)
-        needed = _go_version((source / "go.mod").read_text())
-        if _go_version(version) < needed:
-            raise TooOldError("needs Go %d.%d" % needed)
-        download("go", ["go", "build", "-o", str(program), "."], source, environment)
+        download("go", ["go", "build", "-o", str(program), "."], source)
         return program
 
 
@@ -142,13 +133,6 @@ def download(
     reason = f"{client} cannot reach its package index: check the network, or configure a mirror"
     print(f"\nskipped: {reason}", file=sys.stderr, flush=True)
     raise UnreachableError(reason)
-
-
-def _go_version(text: str) -> tuple[int, int]:
-    """Of a go.mod, or of what `go version` prints."""
-    found = re.search(r"\bgo ?(\d+)\.(\d+)", text)
-    assert found is not None, text
-    return int(found[1]), int(found[2])
 
 
 def pip_for(work_dir: str | pathlib.Path, python: str | pathlib.Path) -> list[str]:

@@ -45,7 +45,7 @@ class ClientsTest(ManualCase):
         pins = SUITES / "events/go"
         try:
             packages.go_program(WORK_DIR, pins)  # downloads them
-        except (packages.TooOldError, FileNotFoundError) as error:
+        except FileNotFoundError as error:
             self.skipTest(f"franz-go: {error}")
         for file in pins.glob("go.*"):
             shutil.copy(file, self.folder)

@@ -92,10 +92,7 @@ class OtherLanguagesTest(RegistryCase):
     def test_go(self) -> None:
         if not (shutil.which("go") and shutil.which("gcc")):
             self.skipTest("needs go, and gcc for cgo")
-        try:
-            program = packages.go_program(WORK_DIR, CLIENTS / "go")
-        except packages.TooOldError as error:
-            self.skipTest(str(error))
+        program = packages.go_program(WORK_DIR, CLIENTS / "go")
         self.assert_exchanges_with_python(str(program))
 
     def test_node(self) -> None:

@@ -159,10 +159,7 @@ class GoTest(Cases.Case):
 
     @classmethod
     def prepare(cls):
-        try:
-            cls.command = (str(packages.go_program(WORK_DIR, CLIENTS / "go")),)
-        except packages.TooOldError as error:
-            raise unittest.SkipTest(str(error)) from None
+        cls.command = (str(packages.go_program(WORK_DIR, CLIENTS / "go")),)
 
 
 if __name__ == "__main__":

@@ -47,7 +47,7 @@ def _program(client: str) -> list[str]:
     if client == "franz-go":
         try:
             return [str(packages.go_program(work_dir, HERE / "go"))]
-        except (packages.TooOldError, FileNotFoundError) as error:
+        except FileNotFoundError as error:
             print(f"\nskipped: franz-go's share consumer: {error}", flush=True)
             return []
     return [*java_command(), "Worker"] if java_programs.is_installed() else []

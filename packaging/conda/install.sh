@@ -64,4 +64,17 @@ for bundle in "${SSL_CERT_FILE:-}" /etc/ssl/certs/ca-certificates.crt /etc/pki/t
   [ ! -x "$prefix/bin/java" ] || "$prefix/bin/java" "$root/packaging/conda/TrustStore.java" "$bundle"
   break
 done
+
+# conda-forge's Go and Maven are too old, so each fetches the current one, which takes its place.
+if [ -x "$prefix/go/bin/go" ]; then
+  go_root=$(GOTOOLCHAIN=auto GOMODCACHE=$prefix/opt/go GOFLAGS=-modcacherw \
+    "$prefix/go/bin/go" -C "$root/server/cluster/raft/go" env GOROOT)
+  ln -sf "$go_root"/bin/{go,gofmt} "$prefix/bin/"
+fi
+if [ -x "$prefix/opt/maven/bin/mvn" ]; then
+  maven=3.10.3
+  (cd "$prefix/opt" && JAVA_HOME=$prefix/lib/jvm maven/bin/mvn --batch-mode --quiet dependency:unpack \
+    -Dartifact=org.apache.maven:apache-maven:$maven:tar.gz:bin -DoutputDirectory=.)
+  ln -sf "../opt/apache-maven-$maven/bin/mvn" "$prefix/bin/"
+fi
 echo "${packages[*]}" >"$record"

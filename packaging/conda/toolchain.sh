@@ -20,18 +20,6 @@ for name in cc:gcc gcc:gcc c++:g++ g++:g++; do
   printf '#!/bin/sh\nexec "%s" --sysroot=/ "$@"\n' \
     "$dir/gcc/bin/$HOSTTYPE-conda-linux-gnu-${name#*:}" | install /dev/stdin "$dir/bin/${name%:*}"
 done
-for tool in "$dir"/tools/bin/{cmake,cpack,ctest,python3,python3.??,java,javac,jar,keytool,node,npm}; do
+for tool in "$dir"/tools/bin/{cmake,cpack,ctest,python3,python3.??,go,gofmt,java,javac,jar,keytool,mvn,node,npm}; do
   [ ! -e "$tool" ] || ln -sf "$tool" "$dir/bin/"
 done
-# conda-forge's Go and Maven are too old, so each fetches the current one.
-if [ -e "$dir/tools/bin/go" ]; then
-  go_root=$(GOTOOLCHAIN=auto GOMODCACHE=$dir/go GOFLAGS=-modcacherw \
-    "$dir/tools/bin/go" -C "$here/../../server/cluster/raft/go" env GOROOT)
-  ln -sf "$go_root"/bin/{go,gofmt} "$dir/bin/"
-fi
-if [[ -e $dir/tools/bin/mvn && ! -e $dir/bin/mvn ]]; then
-  version=3.10.3
-  (cd "$dir" && PATH=$dir/bin:$PATH tools/bin/mvn --batch-mode --quiet dependency:unpack \
-    -Dartifact=org.apache.maven:apache-maven:$version:tar.gz:bin -DoutputDirectory=.)
-  ln -s "../apache-maven-$version/bin/mvn" "$dir/bin/"
-fi

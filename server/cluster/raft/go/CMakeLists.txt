@@ -7,11 +7,7 @@ function(gneiss_is_current_go result go)
     set(${result} FALSE PARENT_SCOPE)
   endif()
 endfunction()
-if(GNEISS_CONDA)
-  set(GNEISS_GO ${GNEISS_CONDA}/bin/go)
-else()
-  find_program(GNEISS_GO go VALIDATOR gneiss_is_current_go)
-endif()
+find_program(GNEISS_GO go VALIDATOR gneiss_is_current_go)
 if(NOT EXISTS "${GNEISS_GO}")
   message(STATUS "No controller quorum: it needs Go 1.27")
   if(GNEISS_TESTS)
@@ -27,8 +23,6 @@ set(go_target CC=${CMAKE_C_COMPILER})
 if(GNEISS_CROSS_ARCH)
   set(go_target GOARCH=${GNEISS_CROSS_ARCH}
     "${go_target} --target=${CMAKE_C_COMPILER_TARGET} '--sysroot=${CMAKE_SYSROOT}' ${CMAKE_C_FLAGS}")
-elseif(GNEISS_CONDA)  # whose Go is older than that of go.mod
-  list(APPEND go_target GOTOOLCHAIN=auto)
 endif()
 set(GNEISS_GO_COMMAND ${CMAKE_COMMAND} -E env --unset=GOROOT GOWORK=off GOFLAGS=-buildvcs=false
   GOCACHE=${GNEISS_GO_CACHE} CGO_ENABLED=1 ${go_target}
