@@ -73,7 +73,9 @@ if(GNEISS_SANITIZE)
   add_compile_options(-fsanitize=${GNEISS_SANITIZE} -fno-omit-frame-pointer
     -fno-sanitize-recover=all $<IF:$<BOOL:${GNEISS_SANITIZE_LINES}>,-g1,-g0>)
   add_link_options(-fsanitize=${GNEISS_SANITIZE})
-  if(NOT GNEISS_LIBFUZZER)  # a shared runtime would have to precede what tests preload
+  if(NOT GNEISS_LIBFUZZER)
+    add_compile_options(-Wno-tsan)  # of Asio's fences
+    # A shared runtime would have to precede what tests preload.
     add_link_options(-static-libasan -static-libtsan -static-libubsan)
   endif()
 endif()
