@@ -4,7 +4,7 @@
 # and of this process's cgroups. Tests put their own proc/ and sys/ under ROOT.
 set -eu
 root=${1:-}
-job_mib=${JOB_MIB:-3200}  # the peak of the largest unity file, rounded up
+job_mib=${JOB_MIB:-3400}  # the peak of the largest unity file, rounded up
 
 processors=$(nproc)
 mib=$(awk '/^MemAvailable:/ { print int($2 / 1024) }' "$root/proc/meminfo")
