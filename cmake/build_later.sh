@@ -21,12 +21,14 @@ for target in "${@:3}"; do
   rm -f "$program"
   cat >"$program" <<END
 #!/bin/bash
+{  # read as a whole, since the linker writes into this file
 log=${log@Q}
 echo "$target is not built yet. It starts when the build has finished; see \$log" >&2
 ${build[*]@Q} </dev/null >>"\$log" 2>&1
 [ "\$(stat -c %Y ${program@Q})" -gt 1 ] && exec ${program@Q} "\$@"
 echo "$target could not be built; see \$log" >&2
 exit 127
+}
 END
   chmod +x "$program"
   touch --date=@1 "$program"  # older than its sources, and the mark of a placeholder

@@ -16,7 +16,7 @@ PROJECT = """\
 cmake_minimum_required(VERSION 4.4)
 project(small NONE)
 add_custom_command(OUTPUT bin/gneiss-tool DEPENDS tool
-  COMMAND install ../tool bin/gneiss-tool)
+  COMMAND cp ../tool bin/gneiss-tool)  # into the placeholder's file, as mold writes
 add_custom_target(gneiss-tool DEPENDS ${CMAKE_BINARY_DIR}/bin/gneiss-tool)
 """
 
