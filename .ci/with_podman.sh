@@ -28,7 +28,7 @@ compat_api_enforce_docker_hub = false
 network_backend = "netavark"
 END
 
-# The Dockerfile's base image. It has this machine's apt sources and settings: do not publish it.
+# The Dockerfile's base image. It has this machine's apt sources, settings and CAs: do not publish it.
 . /etc/os-release
 base=debian:$VERSION_ID-slim
 if ! podman image exists "$base"; then
@@ -36,6 +36,7 @@ if ! podman image exists "$base"; then
   apt-get indextargets --format 'deb $(SITE) $(RELEASE) $(COMPONENT)' \
     'Created-By: Packages' 'Origin: Debian' | sort -u |
     mmdebstrap --quiet --variant=minbase --aptopt="$dir/apt.conf" --dpkgopt=force-unsafe-io \
+      --customize-hook='copy-in /usr/local/share/ca-certificates /usr/local/share' \
       "$VERSION_CODENAME" "$dir/base.tar" -
   podman import --quiet --change 'CMD ["bash"]' "$dir/base.tar" "$base"
 fi

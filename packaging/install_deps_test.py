@@ -20,7 +20,8 @@ DEBIAN = {
     "cmake": "echo cmake version 4.10.1",
     "python3": "echo Python 3.15.0",
 }
-CONDA = 'echo "${0##*/} $*"; mkdir -p "$5/conda-meta"'
+# The script shows an installer's output only after a failure.
+CONDA = 'echo "${0##*/} $*" >>"${0%/*}/../calls"; mkdir -p "$4/conda-meta"'
 
 
 class InstallDepsTest(unittest.TestCase):
@@ -34,7 +35,10 @@ class InstallDepsTest(unittest.TestCase):
         self, code: int, deps: str = "", groups: str = "build test", **programs: str
     ) -> str:
         """The output. A program with an empty script is missing."""
-        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "bin")
+        folder.mkdir()
+        calls = folder.with_name("calls")
+        calls.touch()
         for name, script in (DEBIAN | programs).items():
             if script:
                 program = folder / name.replace("_", "-")
@@ -50,7 +54,7 @@ class InstallDepsTest(unittest.TestCase):
             check=False,
         )
         self.assertEqual(done.returncode, code, done.stderr)
-        return done.stdout + done.stderr
+        return done.stdout + done.stderr + calls.read_text()
 
     def test_the_tests_do_not_need_the_package_that_upgrades_the_c_library(self) -> None:
         output = self.install(0)
@@ -145,7 +149,8 @@ class InstallDepsTest(unittest.TestCase):
         self.assertEqual(list(cache.parent.iterdir()), [])
 
     def test_a_failed_installation_is_repeated(self) -> None:
-        self.assertIn("could not install", self.install(1, "conda", conda="exit 1"))
+        output = self.install(1, "conda", conda="echo the cause; exit 1")
+        self.assertRegex(output, "the cause\n.*could not install")
         self.assertFalse((self.checkout / "build/conda").is_symlink())
         self.assertIn("conda create", self.install(0, "conda", conda=CONDA))
 

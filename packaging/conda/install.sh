@@ -50,8 +50,10 @@ if [ ${#earlier[@]} -eq 0 ]; then
   action=create
 fi
 echo "${WHY:+$WHY }Installing from conda-forge into $prefix: ${packages[*]}"
-if ! "$installer" $action --yes --quiet --prefix "$prefix" --override-channels \
-  --channel conda-forge "${packages[@]}"; then
+# With --quiet, micromamba would not tell why it has failed.
+if ! output=$("$installer" $action --yes --prefix "$prefix" --override-channels \
+  --channel conda-forge "${packages[@]}" 2>&1); then
+  echo "$output" >&2
   echo "$installer could not install them: check its message above, and the network." >&2
   exit 1
 fi
