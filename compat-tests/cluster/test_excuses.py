@@ -86,13 +86,14 @@ class ExcusesTest(ClusterCase):
             self.wait_for_expiry(producer)
         self.assert_fails(KafkaError._TIMED_OUT, producer.commit_transaction)
 
-    def test_the_abort_of_a_transaction_that_no_partition_has_joined_is_refused(self) -> None:
+    def test_the_abort_of_a_transaction_that_no_partition_has_joined_needs_no_excuse(self) -> None:
         producer, produce = self.begin_second_transaction()
         with self.outage():
             produce()
             self.wait_for_expiry(producer)
             self.cluster.network.drop_connections_of(CLIENTS)  # with the request to join
-        self.assert_fails(KafkaError.INVALID_TXN_STATE, producer.abort_transaction)
+        retried(producer.abort_transaction, SETTLE_SECONDS)
+        self.assertFalse(self.has_open_transactions())
 
     def has_open_transactions(self) -> bool:
         return any(

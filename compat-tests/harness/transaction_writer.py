@@ -17,9 +17,9 @@ PAUSE_SECONDS = 0.02
 ABORTED = 0.2
 RECORDS_MAX = 8
 TRANSACTION_SECONDS = 60  # librdkafka's default
-# How a transaction fails when its time is over: its records have expired in the client, the
-# coordinator has aborted it, or it is aborted before any partition has joined it.
-AFTER_TIMEOUT = (KafkaError._TIMED_OUT, KafkaError._FENCED, KafkaError.INVALID_TXN_STATE)
+# How a transaction fails when its time is over: its records have expired in the client, or the
+# coordinator has aborted it.
+AFTER_TIMEOUT = (KafkaError._TIMED_OUT, KafkaError._FENCED)
 
 
 class Writer:
@@ -121,8 +121,7 @@ class Writer:
 
     def _wait_for_answers(self) -> None:
         """Before an abort, at which librdkafka drops what waits for a retry, and gives its sequence
-        numbers to the next records. Any broker that has stored it refuses these as out of order.
-        And if no partition has joined the transaction, its abort is refused."""
+        numbers to the next records. A broker that has stored it refuses these as out of order."""
         while self._producer.flush(TIMEOUT_SECONDS) > 0:
             pass  # records fail when the time of their transaction is over
 
