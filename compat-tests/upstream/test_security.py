@@ -82,7 +82,8 @@ class AuthenticationTest(SecuredCase):
         self.grant(self.upstream, "DESCRIBE", kind="GROUP", name=group)
         self.upstream.write(self.topic, [b"direct" * 100_000])
         self.upstream.commit(group, self.topic, 1)
-        local = self.start("mirror", {**settings, "upstream.forward.topics": forwarded})
+        named = {"upstream.forward.topics": forwarded, "upstream.groups": group}
+        local = self.start("mirror", {**settings, **named})
         local.create(forwarded)
         local.write(forwarded, [b"forwarded" * 100_000])
         self.assert_forwarded(local, topic=forwarded)
@@ -192,7 +193,7 @@ class UpstreamAclTest(SecuredCase):
         self.create_upstream()
         self.upstream.write(self.topic, [b"direct"])
         self.grant(self.upstream, "READ")
-        local = self.start("mirror", self.link())
+        local = self.start("mirror", {**self.link(), "upstream.groups": self.unique("group")})
         self.assert_copied(local)
         for _ in range(3):
             self.assertEqual(local.produce(self.topic, batch([b"denied"])), (DENIED, -1))
