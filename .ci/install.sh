@@ -14,7 +14,7 @@ if [ "${2:-}" = release ]; then
     echo "The release check needs micromamba on the PATH, for MinIO, Helm and Kubernetes." >&2
     exit 1
   }
-  micromamba create -qy -p "$(realpath -m "$1")/tools" -c conda-forge \
+  micromamba create -y -p "$(realpath -m "$1")/tools" -c conda-forge \
     docker-compose etcd kubernetes-client kubernetes-helm kubernetes-server minio-server
   groups+=(long fuzz containers recipes)
 fi
