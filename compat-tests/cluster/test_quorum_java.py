@@ -5,6 +5,8 @@ The brokers have only controller.quorum.bootstrap.servers.
 """
 
 import re
+from collections import Counter
+from typing import ClassVar
 
 from harness.cluster import CLUSTER_ID
 from harness.cluster_case import ClusterCase
@@ -14,27 +16,32 @@ from harness.workload import Records, differences
 from operations import create_with_retries
 
 # A Java broker with a new disk may assign directories before it has read its new epoch from the
-# metadata log. Kafka's controller rejects that request too.
+# metadata log, and retries until it has. Kafka's controller rejects those requests too.
 EARLY_ASSIGNMENT = re.compile(r".*AssignmentsManager.*STALE_BROKER_EPOCH\. Retrying\.")
 
 
 class JavaTest(ClusterCase):
+    errors_seen: ClassVar[Counter[int]] = Counter()  # by broker
+
     @classmethod
     def setUpClass(cls) -> None:
         short_log = {"metadata.log.max.record.bytes.between.snapshots": 1000}
         cls.start_own_cluster(short_log, 3, "gneiss", kinds=["java", "java", "gneiss"])
 
     def tearDown(self) -> None:
-        self.assert_nothing_wrong(
-            [
-                f"broker {broker.id}: {line}"
-                for broker in self.cluster.brokers.values()
-                if broker.is_java
-                for line in re.findall(
-                    r".*\] ERROR .*", EARLY_ASSIGNMENT.sub("", broker.log.read_text(), 1)
-                )
-            ]
-        )
+        java = [broker for broker in self.cluster.brokers.values() if broker.is_java]
+        self.assert_nothing_wrong([line for broker in java for line in self.new_errors(broker)])
+
+    def new_errors(self, broker: Node) -> list[str]:
+        """Those that a Java broker has logged since the last call."""
+        lines = re.findall(r".*\] ERROR .*", broker.log.read_text())[self.errors_seen[broker.id] :]
+        self.errors_seen[broker.id] += len(lines)
+        return [f"broker {broker.id}: {line}" for line in lines]
+
+    def has_offline_replicas(self, broker: Node) -> bool:
+        """A replica is offline while the metadata has it in a directory that is gone."""
+        topics = self.cluster.metadata(broker.id)["Topics"]
+        return any(one["OfflineReplicas"] for topic in topics for one in topic["Partitions"])
 
     def at_controller(self, tool: str, *arguments: str, command: tuple[str, ...] = ()) -> str:
         """Through a standby, so the tool has to find the active controller."""
@@ -71,6 +78,9 @@ class JavaTest(ClusterCase):
             node.start()
             self.cluster.wait_until_complete()
         self.assertTrue(any(broker.place.folder.glob("data/__cluster_metadata-0/*.checkpoint")))
+        self.cluster.wait_for(lambda: not self.has_offline_replicas(broker), "the new directories")
+        errors = self.new_errors(broker)
+        self.assert_nothing_wrong([line for line in errors if not EARLY_ASSIGNMENT.match(line)])
         self.cluster.move_leader(records.topic, [2, 1, 3])
         records.wait_for_progress()
         self.finish(records)
