@@ -30,7 +30,8 @@ gneiss_library(gneiss_engine
     store/disk_guard.cc store/group_batch.cc store/memory_wait.cc store/memtable_memory.cc
     store/segment_indexer.cc store/segment_sealer.cc store/segment_writes.cc store/store.cc
     store/store_counters.cc files/compressed_blocks.cc rocks/compressed_output.cc
-    segment/segment_journal.cc segment/segment_directory.cc segment/segment_restore.cc
+    segment/journal.cc segment/journal_file.cc segment/journal_replay.cc segment/segment_journal.cc
+    segment/segment_directory.cc segment/segment_restore.cc
     store/segment_recovery.cc log/log_recovery.cc store/store_families.cc stores/store_set.cc
     metadata/log_end_writer.cc metadata/stored_clock.cc rocks_engine.cc
     key_index/committed_scan.cc key_index/index_write.cc key_index/key_conditions.cc
@@ -82,7 +83,7 @@ gneiss_library(gneiss_engine_cold COLD
     tier/unstable_objects.cc
     tier/backup_download.cc tier/broker_reports.cc tier/deletion_notes.cc tier/manifest_check.cc
     tier/partition_requests.cc tier/partition_tasks.cc tier/pending_producers.cc
-    verify/verification.cc housekeeping/file_compressor.cc segment/journal_replay.cc
+    verify/verification.cc housekeeping/file_compressor.cc
     files/device_file.cc housekeeping/device_check.cc device_scan.cc
   DEPS gneiss_engine)
 target_link_libraries(gneiss_engine PUBLIC gneiss_engine_cold)
@@ -141,7 +142,8 @@ gneiss_test(engine_segment_test
     segment/segment_races_test.cc segment/segment_return_test.cc segment/segment_test.cc
     stores/offline_flush_test.cc segment/steady_rate_test.cc segment/steady_segments_test.cc
     segment/segmented_log_test.cc segment/segment_shutdown_test.cc segment/segment_index_test.cc
-    segment/segment_journal_test.cc
+    segment/segment_journal_test.cc segment/journal_file_test.cc segment/shared_journal_test.cc
+    store/committer_pipeline_test.cc
   DEPS gneiss_engine_testing)
 
 gneiss_test(engine_full_disk_test

@@ -43,8 +43,7 @@ class PowerCutTest : public testing::FaultyDiskFixture {
     segments.busy_bytes = kBusyBytes[random() % 4];
     segments.look_interval = std::chrono::milliseconds(random() % 2 == 0 ? 1 : 1'000'000);
     segments.full_bytes_max = random() % 2 == 0 ? 0 : std::size_t{1} << 30;
-    segments.journal_segments_min = random() % 4 == 0 ? 2 : 1;
-    segments.journal_file_bytes = random() % 2000;
+    segments.journal_file_bytes = random() % 4000;
   }
 };
 

@@ -26,8 +26,8 @@ class PowerCutTest(OwnBrokerCase):
         self.disk, self.data = Disk(folder), folder / "data"
         command = shlex.split(os.environ["COMPAT_BROKER"])
         self.broker = BrokerProcess(command, self.data, folder / "log")
-        # A journal is for several partitions of one store.
-        self.broker.environment = self.disk.environment | {"GNEISS_CORES": "2"}
+        # Three stores share the journal.
+        self.broker.environment = self.disk.environment | {"GNEISS_CORES": "6"}
         self.addCleanup(self.broker.kill)
         self.broker.start()
         self.bootstrap = self.broker.bootstrap
@@ -44,7 +44,7 @@ class PowerCutTest(OwnBrokerCase):
 
     def journal_bytes(self) -> int:
         with contextlib.suppress(FileNotFoundError):  # a checkpoint has deleted it
-            return sum(one.stat().st_size for one in self.data.glob("*/segments/*.journal"))
+            return sum(one.stat().st_size for one in self.data.glob("journal/*.jnl"))
         return 0
 
     def test_all_that_was_acknowledged_is_there_once(self) -> None:

@@ -85,7 +85,7 @@ OTHERS = {
     r"control\.sock": "a socket, which every start creates",
     _STORE + "/segments": "a directory",
     _STORE + r"/(segment-index(/.*)?|segments/[-\d]+\.sst)": "SegmentFileMatrixTest has them",
-    _STORE + r"/segments/\d+\.journal": "SegmentJournalTest has it, with and without a power cut",
+    r"journal(/.*)?": "SegmentJournalTest has it, with and without a power cut",
     r".*(\.(dbtmp|tmp|new|taken)|\.repair(/.*)?|/anew-\d+(/.*)?)": "a start removes it unread",
     r".*damaged(-\w+)?(/.*)?|set-aside(/.*)?": "no client is served from it",
     r"FIRST_USERS|BOOTSTRAP|SEEDING": "read before there are records",

@@ -27,8 +27,7 @@ struct SegmentOptions {
   // What a start after a crash may have to read of all segments of the process. From 85 % of it
   // segments are fsynced and indexed, and writers are slowed down.
   std::int64_t unindexed_bytes_max = 1'800'000'000;
-  // A group of commits that waits for fsyncs of so many segments uses the journal instead.
-  std::size_t journal_segments_min = 3;
+  // The size of a journal file for each store of its log directory, up to four.
   std::size_t journal_file_bytes = std::size_t{64} << 20;
   // How long Engine::Close may take. Segments that RocksDB cannot ingest in that time are fsynced
   // and left for the next start. Without a limit all are ingested.

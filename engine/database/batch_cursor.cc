@@ -65,7 +65,7 @@ Status BatchCursor::Next() {
 }
 
 SharedBytes BatchCursor::Share() {
-  if (stored_) return SharedBytes(stored_->mapping, bytes_);
+  if (stored_) return SharedBytes(stored_->owner(), bytes_);
   return SharedBytes(shared_from_this(), bytes_);
 }
 

@@ -65,6 +65,10 @@ class DirectRead {
   bool ReadBlocks(const std::shared_ptr<const FileMapping>& file, std::span<const std::byte> blocks,
                   Offset contiguous_from, Offset end) {
     view_.batches.BeginRun(file, BatchList::Storage::kMapped);
+    return WalkBlocks(blocks, contiguous_from, end) && !file->lost();
+  }
+
+  bool WalkBlocks(std::span<const std::byte> blocks, Offset contiguous_from, Offset end) {
     const std::size_t batches_max = limits_.memory_max / sizeof(Fragment::Slice);
     sst::DataBlockReader reader(blocks);
     while (WantsBelow(end)) {
@@ -84,7 +88,7 @@ class DirectRead {
       if (!reader.FinishBlock()) return false;
       progress_.Update(view_.bytes);
     }
-    return !file->lost();
+    return true;
   }
 
   // Only the index tells where a compressed block ends. It is not verified, so the first block must
@@ -167,7 +171,12 @@ class DirectRead {
       if (!blocks) return false;
       if (limits_.tier == ReadTier::kMemory && !blocks->are_fresh && !IsResident(blocks->bytes))
         return false;
-      if (!ReadBlocks(blocks->mapping, blocks->bytes, segment.begin(), blocks->end)) return false;
+      if (blocks->tail == nullptr) {
+        if (!ReadBlocks(blocks->mapping, blocks->bytes, segment.begin(), blocks->end)) return false;
+        continue;
+      }
+      view_.batches.BeginRun(blocks->tail, BatchList::Storage::kHeap);
+      if (!WalkBlocks(blocks->bytes, segment.begin(), blocks->end)) return false;
     }
     return true;
   }

@@ -42,6 +42,12 @@ class WriteTimer::File : public rocksdb::FSWritableFileOwnerWrapper {
                            rocksdb::IODebugContext* debug) override {
     return calls_->Time([&] { return target()->Append(data, options, debug); });
   }
+  using FSWritableFileOwnerWrapper::PositionedAppend;
+  rocksdb::IOStatus PositionedAppend(const rocksdb::Slice& data, std::uint64_t at,
+                                     const rocksdb::IOOptions& options,
+                                     rocksdb::IODebugContext* debug) override {
+    return calls_->Time([&] { return target()->PositionedAppend(data, at, options, debug); });
+  }
   rocksdb::IOStatus Sync(const rocksdb::IOOptions& options,
                          rocksdb::IODebugContext* debug) override {
     return calls_->Time([&] { return target()->Sync(options, debug); });
@@ -131,6 +137,18 @@ rocksdb::IOStatus WriteTimer::ReopenWritableFile(const std::string& name,
   const std::shared_ptr<Calls> calls = CallsOf(name);
   rocksdb::IOStatus opened =
       calls->Time([&] { return target()->ReopenWritableFile(name, options, file, debug); });
+  if (opened.ok()) *file = std::make_unique<File>(std::move(*file), calls);
+  return opened;
+}
+
+rocksdb::IOStatus WriteTimer::ReuseWritableFile(const std::string& name,
+                                                const std::string& old_name,
+                                                const rocksdb::FileOptions& options,
+                                                std::unique_ptr<rocksdb::FSWritableFile>* file,
+                                                rocksdb::IODebugContext* debug) {
+  const std::shared_ptr<Calls> calls = CallsOf(name);
+  rocksdb::IOStatus opened = calls->Time(
+      [&] { return target()->ReuseWritableFile(name, old_name, options, file, debug); });
   if (opened.ok()) *file = std::make_unique<File>(std::move(*file), calls);
   return opened;
 }

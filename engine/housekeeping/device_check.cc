@@ -95,10 +95,13 @@ Result<bool> HasIntactBlocks(const DeviceCheck& check, const std::string& path, 
 // Segments first: one that RocksDB ingests meanwhile is then among the SSTs.
 Status DeviceCheck::Run() const {
   if (from >= to) return {};
-  std::vector<std::weak_ptr<const Segment>> segments;  // a slow check must not keep deleted files
+  std::vector<std::weak_ptr<Segment>> segments;  // a slow check must not keep deleted files
   if (const auto all = family.segments().segments()) segments.assign(all->begin(), all->end());
   for (const auto& one : segments) {
-    if (const auto segment = one.lock()) GNEISS_RETURN_IF_ERROR(RunOn(*segment));
+    const auto segment = one.lock();
+    if (segment == nullptr) continue;
+    if (idle_min.count() == 0) GNEISS_RETURN_IF_ERROR(segment->WriteTail());
+    GNEISS_RETURN_IF_ERROR(RunOn(*segment));
   }
   const auto tables = AllTablesOf(family);
   for (const TableList::Table& table : *tables) {
@@ -117,7 +120,8 @@ Status DeviceCheck::RunOn(const Segment& segment) const {
     DeviceFile file(directory / name);
     if (name != segment.file().Name()) continue;  // it was sealed
     const auto batch = segment.Find(next);
-    if (!file.opened() || !batch) return {};  // Store::FindDamage reports a missing one
+    if (!file.opened() || !batch) return {};   // Store::FindDamage reports a missing one
+    if ((*batch)->tail != nullptr) return {};  // the device does not have it yet
     const Offset begin = next;
     std::size_t bytes = (*batch)->bytes;
     if (const auto blocks = segment.BlocksFrom(next, bytes_max)) {

@@ -136,9 +136,9 @@ int Main(std::vector<std::string> arguments) {
     if (!allowed) return Fail(allowed.error().detail);
     if (AwaitsJournalReplay(database)) {
       std::fprintf(stderr,
-                   "%s: the broker has not shut down. After a power cut its newest batches may be "
-                   "only in the journal, which this tool does not read: run gneiss flush, or "
-                   "start the broker once\n",
+                   "%s: the broker has not shut down. After a power cut this tool may miss "
+                   "batches that only the journal has: run gneiss flush, or start the broker "
+                   "once\n",
                    kProgram);
     }
     if (ChangesFamilies(command)) {

@@ -100,6 +100,16 @@ TEST_F(GneissLdbTest, FailsIfTheSegmentsCannotBeListed) {
     EXPECT_THAT(Ldb(command + " 2>&1; test $? = 1"), HasSubstr("segments: Too many levels"));
 }
 
+TEST_F(GneissLdbTest, ShowsBatchesThatOnlyTheJournalHas) {
+  config_.flush_messages = 1;
+  log_->SetConfig(config_);
+  for (const char* const value : {"synced", "journaled-1", "journaled-2"}) Append({value});
+  const std::string scan = "--column_family=orders-0 scan --decode";
+  EXPECT_THAT(Ldb(scan), AllOf(HasSubstr("journaled-1"), HasSubstr("journaled-2")));
+  Abandon();
+  EXPECT_THAT(Ldb(scan), AllOf(HasSubstr("journaled-1"), HasSubstr("journaled-2")));
+}
+
 TEST_F(GneissLdbTest, WarnsOfAJournalThatNoBrokerHasReplayed) {
   const auto output = [this] { return Ldb("list_column_families 2>&1"); };
   const std::filesystem::path journal = path_ / format::kSegmentsDirectory / "99.journal";

@@ -10,6 +10,7 @@
 #include "engine/files/manifest_scan.h"
 #include "engine/format/format.h"
 #include "engine/plugin/tool_arguments.h"
+#include "engine/segment/journal_replay.h"
 #include "engine/segment/segment_scan.h"
 
 namespace gneiss::engine {
@@ -69,8 +70,14 @@ int DumpOpenSegment(const std::vector<std::string>& arguments) {
     }
     return {};
   };
-  const auto scanned =
-      ScanSegment(path, *SegmentFile::Parse(path.filename().string()), print_block);
+  const auto scanned = [&]() -> Result<SegmentScan> {
+    const SegmentFile file = *SegmentFile::Parse(path.filename().string());
+    const fs::path store = fs::absolute(path).lexically_normal().parent_path().parent_path();
+    GNEISS_ASSIGN_OR_RETURN(JournaledTails tails, ReadJournaledTails(store));
+    GNEISS_ASSIGN_OR_RETURN(SegmentScan scan, ScanSegment(path, file, print_block));
+    GNEISS_ASSIGN_OR_RETURN(scan.end, ScanJournaledTail(tails[file], scan.end, print_block));
+    return scan;
+  }();
   if (!scanned) {
     std::fprintf(stderr, "%s\n", scanned.error().detail.c_str());
     return 1;

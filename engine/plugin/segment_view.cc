@@ -12,6 +12,7 @@
 #include "engine/base/rocks_status.h"
 #include "engine/files/manifest_scan.h"
 #include "engine/plugin/tool_store.h"
+#include "engine/segment/journal_replay.h"
 #include "engine/segment/segment_scan.h"
 #include "engine/state/partition_state.h"
 
@@ -19,14 +20,19 @@ namespace gneiss::engine {
 namespace {
 
 struct MappedSegment {
+  struct Bytes {
+    std::shared_ptr<const FileMapping> mapping;  // outlives a removal of the file
+    std::string tail;                            // from the journal
+  };
   SegmentFile file;
-  std::shared_ptr<const FileMapping> mapping;  // outlives a removal of the file
+  std::shared_ptr<const Bytes> bytes;
 };
 using MappedSegments = std::map<std::string, std::vector<MappedSegment>>;  // by column family
 
 // A running broker renames a segment when it is sealed, and a listing may then have neither name.
 // So two listings are joined, and both names are tried.
 Result<MappedSegments> MapSegments(const std::filesystem::path& store, std::string_view family) {
+  GNEISS_ASSIGN_OR_RETURN(JournaledTails tails, ReadJournaledTails(store));
   std::set<SegmentFile> files;
   for (int listing = 0; listing < 2; ++listing) {
     GNEISS_ASSIGN_OR_RETURN(const auto listed, ListSegments(store));
@@ -38,11 +44,13 @@ Result<MappedSegments> MapSegments(const std::filesystem::path& store, std::stri
   for (SegmentFile file : files) {
     const auto owner = manifest.families.find(file.family_id);
     if (owner == manifest.families.end() || (!family.empty() && owner->second != family)) continue;
+    std::string& tail = tails[file];
     for (const bool sealed : {false, true}) {
       file.sealed = sealed;
       const std::filesystem::path path = store / format::kSegmentsDirectory / file.Name();
       if (auto mapping = FileMapping::OpenWhole(path)) {
-        mapped[owner->second].push_back({file, std::move(*mapping)});
+        mapped[owner->second].push_back(
+            {file, std::make_shared<MappedSegment::Bytes>(std::move(*mapping), std::move(tail))});
         break;
       } else if (std::error_code error; std::filesystem::exists(path, error) || error) {
         return std::unexpected(mapping.error());
@@ -58,11 +66,13 @@ Status VisitSegment(const MappedSegment& segment,
     for (const SegmentBatch& batch : block) GNEISS_RETURN_IF_ERROR(visit(batch));
     return {};
   };
-  GNEISS_ASSIGN_OR_RETURN(const auto scan, ScanMapped(*segment.mapping, segment.file, visit_block));
+  GNEISS_ASSIGN_OR_RETURN(const auto scan,
+                          ScanMapped(*segment.bytes->mapping, segment.file, visit_block));
   for (const DamagedBytes& damage : scan.damage) {
     std::fprintf(stderr, "DAMAGED segment %s: %s\n", segment.file.Name().c_str(),
                  DamageText(damage).c_str());
   }
+  GNEISS_RETURN_IF_ERROR(ScanJournaledTail(segment.bytes->tail, scan.end, visit_block));
   return {};
 }
 
@@ -119,7 +129,7 @@ Result<std::vector<VirtualWrite>> BatchesInSegments(const std::filesystem::path&
     const auto take = [&](const SegmentBatch& batch) -> Status {
       std::string key = KeyOfOffset(batch.last_offset);
       if (key < range.from || is_beyond(key)) return {};
-      writes.push_back({segment.file.family_id, std::move(key), batch.bytes, segment.mapping});
+      writes.push_back({segment.file.family_id, std::move(key), batch.bytes, segment.bytes});
       return {};
     };
     GNEISS_RETURN_IF_ERROR(VisitSegment(segment, take));

@@ -17,7 +17,7 @@
 #include "engine/rocks/log_filter.h"
 #include "engine/rocks/rocks_options.h"
 #include "engine/rocks/rocksdb_releases.h"
-#include "engine/segment/segment_journal.h"
+#include "engine/segment/journal_replay.h"
 
 namespace gneiss::engine {
 namespace {

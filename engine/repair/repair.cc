@@ -18,6 +18,7 @@
 #include "engine/files/foreign_changes.h"
 #include "engine/repair/metadata_salvage.h"
 #include "engine/repair/store_salvage.h"
+#include "engine/segment/journal_replay.h"
 #include "engine/segment/segment_journal.h"
 #include "protocol/base/private_directory.h"
 
@@ -132,8 +133,7 @@ Result<RepairReport> RepairThroughCache(const RepairOptions& options) {
   GNEISS_RETURN_IF_ERROR(options.dry_run ? CheckNoRepairDbToUndo(options.store)
                                          : UndoRepairDb(options.store));
   GNEISS_RETURN_IF_ERROR(CheckTableFormats(options.store));
-  if (!options.dry_run)
-    GNEISS_RETURN_IF_ERROR(ReplayJournal(options.store, *rocksdb::FileSystem::Default()));
+  if (!options.dry_run) GNEISS_RETURN_IF_ERROR(SegmentJournal::Replay(options.store));
   RepairReport report;
   const Status repaired = options.store.filename() == format::kMetadataDirectory
                               ? Repair<MetadataSalvage>(options, work, report)

@@ -23,6 +23,7 @@
 #include "engine/repair/repair.h"
 #include "engine/repair/table_scan.h"
 #include "engine/repair/wal_cuts.h"
+#include "engine/segment/journal_replay.h"
 #include "engine/segment/segment_scan.h"
 #include "protocol/base/result.h"
 
@@ -114,7 +115,8 @@ class StoreSalvage {
   bool is_manifest_intact_ = false;
   std::set<std::string> replaced_;  // SSTs that are readable, but not the ones that were written
   std::map<std::string, format::DamageNote> noted_losses_;  // by column family
-  std::map<std::uint32_t, SegmentFiles> segments_;          // by id of the family, oldest first
+  JournaledTails tails_;  // only in a dry run, which does not replay the journal
+  std::map<std::uint32_t, SegmentFiles> segments_;  // by id of the family, oldest first
   struct SegmentDamage {
     SegmentFile file;
     std::string what;

@@ -19,6 +19,7 @@ std::filesystem::path PathOf(const std::filesystem::path& store, const SegmentFi
 }  // namespace
 
 Status StoreSalvage::CheckSegments() {
+  GNEISS_ASSIGN_OR_RETURN(tails_, ReadJournaledTails(source_));
   GNEISS_ASSIGN_OR_RETURN(const auto files, ListSegments(source_));
   for (const SegmentFile& file : files) {
     segments_[file.family_id].push_back(file);
@@ -105,7 +106,8 @@ Status StoreSalvage::SalvageSegmentsOf(Family& family, const SegmentFiles& files
       }
       return {};
     };
-    GNEISS_ASSIGN_OR_RETURN(const SegmentScan scan, ScanSegment(PathOf(source_, file), file, put));
+    GNEISS_ASSIGN_OR_RETURN(SegmentScan scan, ScanSegment(PathOf(source_, file), file, put));
+    GNEISS_ASSIGN_OR_RETURN(scan.end, ScanJournaledTail(tails_[file], scan.end, put));
     const bool lossy = !scan.damage.empty() || (!taken && !joins);
     if (lossy && scan.end > next) {
       suspects_[family.name()].files.emplace_back(next, scan.end - 1);

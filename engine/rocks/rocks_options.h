@@ -19,7 +19,9 @@ struct StoreBudget {
   int open_files_max = 2000;
   int segmented_max = 1000;  // partitions
   std::int64_t open_segment_bytes = std::int64_t{20} << 30;
-  std::size_t steady_memory = SIZE_MAX;  // for the segment indexes of steady partitions
+  std::size_t steady_memory = SIZE_MAX;             // for the segment indexes of steady partitions
+  std::size_t tail_memory = std::size_t{64} << 20;  // for the tails of its segments
+  std::size_t all_tail_memory = tail_memory;        // for those of all stores
   int background_threads = 2;
 };
 

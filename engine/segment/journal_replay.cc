@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "engine/segment/journal_replay.h"
+
 #include <glog/logging.h>
 #include <algorithm>
 #include <bit>
+#include <optional>
 
 #include "engine/base/descriptor.h"
 #include "engine/base/parallel.h"
@@ -13,8 +16,8 @@
 #include "engine/files/numbered_files.h"
 #include "engine/files/rocks_file_system.h"
 #include "engine/files/sst_format.h"
-#include "engine/files/wal_scan.h"
-#include "engine/segment/segment_journal.h"
+#include "engine/format/format.h"
+#include "engine/segment/journal_file.h"
 #include "engine/segment/segment_scan.h"
 #include "protocol/base/big_endian.h"
 
@@ -42,33 +45,33 @@ bool Continues(const JournalRecord& record, std::string_view file) {
 
 class JournalReplay {
  public:
-  JournalReplay(std::filesystem::path directory, std::vector<SegmentFile> segments,
-                rocksdb::FileSystem& files)
-      : directory_(std::move(directory)), files_(files), segments_(std::move(segments)) {}
+  static Result<JournalReplay> Open(const std::filesystem::path& store,
+                                    rocksdb::FileSystem& files) {
+    GNEISS_RETURN_IF_ERROR(ListDirectory(store));  // a missing store may come back
+    GNEISS_ASSIGN_OR_RETURN(auto segments, ListSegments(store));
+    return JournalReplay(store / format::kSegmentsDirectory, std::move(segments), files);
+  }
 
-  Status Apply(std::string_view text) {
-    const auto record = JournalRecord::Decode(text);
-    if (!record)
-      return Fail(Errc::kStorage, directory_.string() + " has the journal of a later release");
-    GNEISS_ASSIGN_OR_RETURN(Target* const target, TargetOf(record->file));
+  Status Apply(const JournalRecord& record) {
+    GNEISS_ASSIGN_OR_RETURN(Target* const target, TargetOf(record.file));
     if (target->size == 0) return {};
     if (target->mapping == nullptr || target->mapping->size() < target->size) {
       GNEISS_ASSIGN_OR_RETURN(target->mapping,
                               FileMapping::Open(target->path, std::bit_ceil(target->size)));
     }
     const std::string_view all = AsText(target->mapping->Slice(0, target->size));
-    target->is_identified = target->is_identified || Continues(*record, all);
+    target->is_identified = target->is_identified || Continues(record, all);
     if (!target->is_identified) return {};
-    const std::string_view stored = all.substr(std::min<std::size_t>(record->position, all.size()));
+    const std::string_view stored = all.substr(std::min<std::size_t>(record.position, all.size()));
     // After a failed fsync the page cache may hold what the disk has not.
-    if (stored.starts_with(record->blocks) && !has_failed_sync_) return {};
-    target->is_identified = !HasOtherBlocks(stored, record->blocks) && !IsSuperseded(*record);
+    if (stored.starts_with(record.blocks) && !has_failed_sync_) return {};
+    target->is_identified = !HasOtherBlocks(stored, record.blocks) && !IsSuperseded(record);
     if (!target->is_identified) return {};
     // For a damaged record of the journal. Zeros would pass for writes that were never fsynced.
-    if (record->position > target->size)
+    if (record.position > target->size)
       GNEISS_RETURN_IF_ERROR(
-          Write(*target, target->size, std::string(record->position - target->size, '\xff')));
-    return Write(*target, record->position, record->blocks);
+          Write(*target, target->size, std::string(record.position - target->size, '\xff')));
+    return Write(*target, record.position, record.blocks);
   }
 
   Status SyncSegments() {
@@ -86,6 +89,10 @@ class JournalReplay {
   }
 
  private:
+  JournalReplay(std::filesystem::path directory, std::vector<SegmentFile> segments,
+                rocksdb::FileSystem& files)
+      : directory_(std::move(directory)), files_(files), segments_(std::move(segments)) {}
+
   struct Target {
     std::filesystem::path path;
     std::size_t size = 0;        // 0 if it was sealed or deleted
@@ -137,45 +144,134 @@ class JournalReplay {
     return synced;
   }
 
-  const std::filesystem::path directory_;
+  std::filesystem::path directory_;
   rocksdb::FileSystem& files_;
-  const bool has_failed_sync_ = HasFailedSync(directory_.parent_path());
-  const std::vector<SegmentFile> segments_;
+  bool has_failed_sync_ = HasFailedSync(directory_.parent_path());
+  std::vector<SegmentFile> segments_;
   std::map<SegmentFile, Target> targets_;
   std::size_t written_ = 0;
 };
 
-Result<std::vector<std::filesystem::path>> ListJournals(const std::filesystem::path& store) {
-  return EmptyIfMissing(ListNumberedFiles(store / format::kSegmentsDirectory, kJournalExtension));
+Status DeleteJournalFiles(const std::vector<std::filesystem::path>& paths,
+                          rocksdb::FileSystem& files) {
+  for (const std::filesystem::path& path : paths) {
+    const std::string doing = "delete " + path.string();
+    GNEISS_RETURN_IF_ERROR(FromRocks(files.DeleteFile(path, {}, nullptr), doing));
+    GNEISS_RETURN_IF_ERROR(FromRocks(SyncNames(files, path.parent_path()), doing));
+  }
+  return {};
+}
+
+// A reader such as a backup may have cached pages that a direct write has replaced.
+void EvictJournalFile(const std::filesystem::path& path) {
+  if (const Descriptor file(path, O_RDONLY); file.ok())
+    ::posix_fadvise(file.get(), 0, 0, POSIX_FADV_DONTNEED);
+}
+
+// The replay of one store's records in the journal of its directory.
+struct StoreReplay {
+  std::optional<JournalReplay> replay;
+  Status status;
+};
+
+StoreReplay BeginStoreReplay(const std::filesystem::path& store, rocksdb::FileSystem& files) {
+  if (Status earlier = ReplayStoreJournals(store, files); !earlier)
+    return {.replay = std::nullopt, .status = std::move(earlier)};
+  Result<JournalReplay> replay = JournalReplay::Open(store, files);
+  if (!replay) return {.replay = std::nullopt, .status = std::unexpected(replay.error())};
+  return {.replay = std::move(*replay), .status = {}};
+}
+
+std::filesystem::path JournalDirectoryOf(const std::filesystem::path& store) {
+  return (store / "").parent_path().parent_path() / kJournalDirectory;
 }
 
 }  // namespace
 
-Result<bool> HasJournal(const std::filesystem::path& store) {
-  GNEISS_ASSIGN_OR_RETURN(const auto journals, ListJournals(store));
-  return !journals.empty();
+// Damage to the journal matters only where a segment lacks the same bytes.
+Status ReplayJournalFiles(const std::filesystem::path& log_dir, rocksdb::FileSystem& files) {
+  const std::filesystem::path directory = log_dir / kJournalDirectory;
+  GNEISS_ASSIGN_OR_RETURN(const auto spares,
+                          EmptyIfMissing(ListNumberedFiles(directory, kSpareJournalExtension)));
+  GNEISS_RETURN_IF_ERROR(DeleteJournalFiles(spares, files));  // first: the disk may be full
+  GNEISS_ASSIGN_OR_RETURN(const auto journal, ListJournal(directory));
+  std::map<int, StoreReplay> stores;
+  const auto apply = [&](const JournalRecord& record) -> Status {
+    auto known = stores.find(record.store);
+    if (known == stores.end()) {
+      const std::filesystem::path store = log_dir / format::StoreDirectory(record.store);
+      known = stores.emplace(record.store, BeginStoreReplay(store, files)).first;
+    }
+    if (StoreReplay& one = known->second; one.status) one.status = one.replay->Apply(record);
+    return {};
+  };
+  for (const std::filesystem::path& path : journal) {
+    EvictJournalFile(path);
+    GNEISS_ASSIGN_OR_RETURN(const std::uint32_t missing, ScanJournalFile(path, apply));
+    if (missing == 0) continue;
+    LOG(WARNING) << "the journal is damaged path=" << path.string() << " records=" << missing;
+    KeepDamaged(directory, path, files);
+  }
+  for (auto& [store, one] : stores) {
+    if (one.status && one.replay->SyncSegments()) continue;
+    for (const auto& path : journal) GNEISS_RETURN_IF_ERROR(WriteStoreJournal(files, path, store));
+  }
+  return DeleteJournalFiles(journal, files);
 }
 
-// Damage to the journal matters only where a segment has lost the same bytes.
-Status ReplayJournal(const std::filesystem::path& store, rocksdb::FileSystem& files) {
-  const std::filesystem::path directory = store / format::kSegmentsDirectory;
-  GNEISS_ASSIGN_OR_RETURN(const auto journals, ListJournals(store));
+Status ReplayStoreJournals(const std::filesystem::path& store, rocksdb::FileSystem& files) {
+  GNEISS_ASSIGN_OR_RETURN(const auto journals, ListStoreJournals(store));
   if (journals.empty()) return {};
-  GNEISS_ASSIGN_OR_RETURN(auto segments, ListSegments(store));
-  JournalReplay replay(directory, std::move(segments), files);
-  for (const std::filesystem::path& journal : journals) {
-    GNEISS_ASSIGN_OR_RETURN(const auto damage,
-                            ScanWal(journal, std::bind_front(&JournalReplay::Apply, &replay)));
-    if (damage.empty() || damage.front().at_end) continue;
-    LOG(WARNING) << journal.string() << ": " << DamageText(damage.front());
-    if (!MayBeUnwritten(journal, damage.front())) KeepDamaged(store, journal, files);
+  GNEISS_ASSIGN_OR_RETURN(JournalReplay replay, JournalReplay::Open(store, files));
+  for (const std::filesystem::path& path : journals) {
+    GNEISS_ASSIGN_OR_RETURN(
+        const bool is_damaged,
+        ScanStoreJournal(path, std::bind_front(&JournalReplay::Apply, &replay)));
+    if (!is_damaged) continue;
+    LOG(WARNING) << "the journal is damaged path=" << path.string();
+    KeepDamaged(store, path, files);
   }
   GNEISS_RETURN_IF_ERROR(replay.SyncSegments());
-  for (const std::filesystem::path& journal : journals) {
-    GNEISS_RETURN_IF_ERROR(FromRocks(files.DeleteFile(journal, rocksdb::IOOptions(), nullptr),
-                                     "delete " + journal.string()));
+  return DeleteJournalFiles(journals, files);
+}
+
+Status DeleteStoreJournals(const std::filesystem::path& store, rocksdb::FileSystem& files) {
+  GNEISS_ASSIGN_OR_RETURN(const auto journals, ListStoreJournals(store));
+  return DeleteJournalFiles(journals, files);
+}
+
+Result<bool> HasJournal(const std::filesystem::path& store) {
+  GNEISS_ASSIGN_OR_RETURN(const auto own, ListStoreJournals(store));
+  GNEISS_ASSIGN_OR_RETURN(const auto shared, ListJournal(JournalDirectoryOf(store)));
+  return !own.empty() || !shared.empty();
+}
+
+Result<JournaledTails> ReadJournaledTails(const std::filesystem::path& store) {
+  JournaledTails tails;
+  std::map<SegmentFile, std::uintmax_t> sizes;
+  const auto take = [&](const JournalRecord& record) -> Status {
+    const auto [size, is_new] = sizes.try_emplace(record.file);
+    std::error_code sealed;  // the size is the maximum then
+    if (is_new) {
+      size->second = std::filesystem::file_size(
+          store / format::kSegmentsDirectory / record.file.Name(), sealed);
+    }
+    if (record.position + record.blocks.size() > size->second) tails[record.file] += record.blocks;
+    return {};
+  };
+  GNEISS_ASSIGN_OR_RETURN(const auto own, ListStoreJournals(store));
+  for (const auto& path : own) GNEISS_RETURN_IF_ERROR(ScanStoreJournal(path, take));
+  const auto number = format::ParseStoreDirectory((store / "").parent_path().filename().string());
+  GNEISS_ASSIGN_OR_RETURN(const auto shared, ListJournal(JournalDirectoryOf(store)));
+  for (const auto& path : shared) {
+    const auto scanned = ScanJournalFile(path, [&](const JournalRecord& record) {
+      return record.store == number ? take(record) : Status();
+    });
+    // A running broker removes a file when the segments have its records.
+    if (std::error_code error; !scanned && (std::filesystem::exists(path, error) || error))
+      return std::unexpected(scanned.error());
   }
-  return FromRocks(SyncNames(files, directory), "sync " + directory.string());
+  return tails;
 }
 
 }  // namespace gneiss::engine

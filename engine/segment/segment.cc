@@ -35,6 +35,7 @@ constexpr std::uint64_t kAllocatedMinOfThousands = std::uint64_t{16} << 10;
 constexpr std::int64_t kAllocationSteps = 8;
 // Thousands of steady segments grow together, and what they reserve counts as used space.
 constexpr std::uint64_t kSparingShare = 4;
+constexpr std::size_t kTailGrowth = 3;
 constexpr std::uint64_t kTrimmedAtStart = std::uint64_t{4} << 20;
 constexpr char kWriterName[] = "gneiss";
 
@@ -85,41 +86,23 @@ Result<SegmentDirectory::WritableFile> Segment::Writable() {
 
 // Disk blocks are allocated ahead of the data, in steps that double up to a limit: the kernel then
 // copies into large pages, for a fifth of the CPU time.
-rocksdb::IOStatus Segment::AppendToFile(std::string_view text) {
+rocksdb::IOStatus Segment::AppendToFile(std::string_view text, std::uint64_t end) {
   const Result<SegmentDirectory::WritableFile> open = Writable();
   if (!open) return ToRocks(open.error());
   const SegmentDirectory::WritableFile& file = *open;
-  if (written_ > allocated_) {
+  if (end > allocated_) {
     const std::uint64_t least =
         allocates_sparingly_ || directory_->crowded() ? kAllocatedMinOfThousands : kAllocatedMin;
     const auto most = static_cast<std::uint64_t>(directory_->BusyLimits().bytes / kAllocationSteps);
     const std::uint64_t step = allocates_sparingly_ ? allocated_ / kSparingShare : allocated_;
     const std::uint64_t ahead = std::max(least, std::min(step, most));
-    const std::uint64_t end = std::max(written_, allocated_ + ahead);
+    const std::uint64_t until = std::max(end, allocated_ + ahead);
     // Where it cannot be done, appending does it.
-    file->Allocate(allocated_, end - allocated_, rocksdb::IOOptions(), nullptr)
+    file->Allocate(allocated_, until - allocated_, rocksdb::IOOptions(), nullptr)
         .PermitUncheckedError();
-    allocated_ = end;
+    allocated_ = until;
   }
-  if (copy_ != nullptr) copy_->append(text);
   return file->Append(rocksdb::Slice(text.data(), text.size()), rocksdb::IOOptions(), nullptr);
-}
-
-rocksdb::IOStatus Segment::FlushBuffer() {
-  if (piece_buffer.empty()) return rocksdb::IOStatus::OK();
-  const rocksdb::IOStatus written = AppendToFile(piece_buffer);
-  piece_buffer.clear();
-  return written;
-}
-
-rocksdb::IOStatus Segment::Write(std::string_view text) {
-  written_ += text.size();
-  if (text.size() <= kCopiedBytesMax) {
-    piece_buffer.append(text);
-    return piece_buffer.size() < kBufferBytes ? rocksdb::IOStatus::OK() : FlushBuffer();
-  }
-  rocksdb::IOStatus status = FlushBuffer();
-  return status.ok() ? AppendToFile(text) : status;
 }
 
 // The batch tells the value of most of its bytes itself: large ones are not looked at again.
@@ -132,52 +115,146 @@ std::uint32_t Segment::CrcWith(const Batch& batch, std::uint32_t crc) {
   return Crc32cOfBoth(Crc32c(batch.header.first(records::kCrcStart), crc), told, covered);
 }
 
-// One block of the first of `batches`; how many are in it.
-std::size_t Segment::WriteBlock(std::span<const Batch> batches, rocksdb::IOStatus& status) {
-  const std::uint64_t begin = written_;
-  new_blocks_.push_back({.at = Narrow(begin), .first_entry = Narrow(new_entries_.size())});
-  sst::BlockEnd end;
-  std::uint32_t crc = 0;
-  std::size_t count = 0;
-  for (; count < batches.size() && status.ok() && written_ - begin < kSharedBlockBytes; ++count) {
-    const Batch& batch = batches[count];
-    const sst::EntryHead head(format::EncodeBatchKey(batch.last_offset), batch.bytes());
-    end.AddEntry(Narrow(written_ - begin));
-    const std::string_view pieces[] = {head.text(), AsText(batch.header), AsText(batch.records)};
-    const std::uint64_t value_at = written_ + head.text().size();
-    crc = CrcWith(batch, Crc32c(AsBytes(head.text()), crc));
-    for (const std::string_view piece : pieces) {
-      if (status.ok()) status = Write(piece);
+// Passes the blocks to `write` in pieces; `written_` includes a piece by then.
+template <class Write>
+void Segment::EncodeBlocks(std::span<const Batch> batches, Write write) {
+  const auto add = [&](std::string_view piece) {
+    written_ += piece.size();
+    write(piece);
+  };
+  for (auto batch = batches.begin(); batch != batches.end();) {
+    const std::uint64_t begin = written_;
+    new_blocks_.push_back({.at = Narrow(begin), .first_entry = Narrow(new_entries_.size())});
+    sst::BlockEnd end;
+    std::uint32_t crc = 0;
+    for (; batch != batches.end() && written_ - begin < kSharedBlockBytes; ++batch) {
+      const sst::EntryHead head(format::EncodeBatchKey(batch->last_offset), batch->bytes());
+      end.AddEntry(Narrow(written_ - begin));
+      crc = CrcWith(*batch, Crc32c(AsBytes(head.text()), crc));
+      add(head.text());
+      new_entries_.push_back({batch->last_offset, Narrow(written_), Narrow(batch->bytes())});
+      new_batches_.push_back(
+          {batch->base_offset, batch->last_offset, batch->max_timestamp, batch->bytes()});
+      add(AsText(batch->header));
+      add(AsText(batch->records));
     }
-    new_entries_.push_back({batch.last_offset, Narrow(value_at), Narrow(batch.bytes())});
-    new_batches_.push_back(
-        {batch.base_offset, batch.last_offset, batch.max_timestamp, batch.bytes()});
+    const std::string trailer = end.Finish(crc);
+    written_checksum_ = ChecksumAtEndOf(AsBytes(trailer));
+    add(trailer);
+    new_blocks_.back().bytes = Narrow(written_ - begin - sst::kTrailerBytes);
   }
-  const std::string trailer = end.Finish(crc);
-  written_checksum_ = ChecksumAtEndOf(AsBytes(trailer));
-  if (status.ok()) status = Write(trailer);
-  new_blocks_.back().bytes = Narrow(written_ - begin - sst::kTrailerBytes);
-  return count;
 }
 
-rocksdb::IOStatus Segment::Append(std::span<const Batch> batches, std::string* copy) {
-  copy_ = copy;
+rocksdb::IOStatus Segment::Append(std::span<const Batch> batches) {
+  const MutexLock writing(write_mutex_);
+  if (const Status older = WriteTailLocked(); !older) return ToRocks(older.error());
   rocksdb::IOStatus status;
-  while (!batches.empty() && status.ok()) {
-    batches = batches.subspan(WriteBlock(batches, status));
-  }
-  if (status.ok()) status = FlushBuffer();
+  const auto write = [&](std::string_view text) REQUIRES(write_mutex_) {
+    if (status.ok() && !text.empty()) status = AppendToFile(text, written_);
+  };
+  EncodeBlocks(batches, [&](std::string_view piece) REQUIRES(write_mutex_) {
+    const bool is_copied = piece.size() <= kCopiedBytesMax;
+    if (is_copied) piece_buffer.append(piece);
+    if (is_copied && piece_buffer.size() < kBufferBytes) return;
+    write(piece_buffer);
+    piece_buffer.clear();
+    if (!is_copied) write(piece);
+  });
+  write(piece_buffer);
   piece_buffer.clear();
   return status;
 }
 
+// A tail that has no room is replaced, for readers may be using it.
+Segment::TailAppend Segment::AppendToTail(std::span<const Batch> batches,
+                                          std::vector<format::StateFact> facts) {
+  constexpr std::size_t kOverheadPerBatchMax = 36;  // with a block of its own
+  std::size_t room = 0;
+  for (const Batch& batch : batches) room += batch.bytes() + kOverheadPerBatchMax;
+  const std::size_t full_bytes = directory_->TailBytesMax();
+  const std::uint64_t begin = written_;
+  std::shared_ptr<SegmentTail> tail;
+  std::uint64_t in_file = 0;
+  {
+    const MutexLock lock(mutex_);
+    tail = tail_;
+    in_file = in_file_;
+  }
+  if (tail == nullptr || begin + room > tail->limit()) {
+    const std::size_t kept = begin - in_file;
+    const std::size_t needed = kept + room;
+    const auto old = std::exchange(
+        tail, std::make_shared<SegmentTail>(
+                  in_file, std::min(kTailGrowth * needed,
+                                    std::max(full_bytes, needed) + needed / 4 + room)));
+    if (kept > 0) std::ranges::copy(old->Slice(in_file, kept), tail->Slice(in_file, kept).begin());
+  }
+  EncodeBlocks(batches, [&](std::string_view piece) {
+    std::ranges::copy(AsBytes(piece), tail->Slice(written_ - piece.size(), piece.size()).begin());
+  });
+  const bool is_over_budget = directory_->AreTailsOverBudget();
+  const MutexLock lock(mutex_);
+  const bool is_full = written_ - in_file_ >= full_bytes;
+  TailAppend added{.position = Narrow(begin),
+                   .previous_checksum = contents_.last_checksum,
+                   .blocks = SharedBytes(tail, tail->Slice(begin, written_ - begin)),
+                   .is_tail_full = is_full && !std::exchange(is_tail_full_, true),
+                   .is_over_budget = is_over_budget};
+  tail_ = std::move(tail);
+  is_journaled_ = true;
+  PublishLocked(std::move(facts));
+  return added;
+}
+
+Status Segment::WriteTail() {
+  const MutexLock writing(write_mutex_);
+  return WriteTailLocked();
+}
+
+Status Segment::WriteTailBehind() {
+  GNEISS_RETURN_IF_ERROR(WriteTail());
+  StartWriteback();
+  return {};
+}
+
+Status Segment::WriteTailLocked() {
+  std::shared_ptr<SegmentTail> tail;
+  std::uint64_t begin = 0, end = 0;
+  {
+    const MutexLock lock(mutex_);
+    is_tail_full_ = false;
+    if (tail_ == nullptr || is_retired_) return {};  // its file may be gone
+    if (sync_failure_) return std::unexpected(*sync_failure_);
+    tail = tail_;
+    begin = in_file_;
+    end = contents_.end;
+  }
+  if (const rocksdb::IOStatus written = AppendToFile(AsText(tail->Slice(begin, end - begin)), end);
+      !written.ok()) {
+    if (const Status cut = CutFile(begin); !cut) return FailForGood(cut.error());
+    return FromRocks(written, "write the segment " + name().Name());
+  }
+  SegmentDirectory::WritableFile closing;  // after the mutex is released
+  const MutexLock lock(mutex_);
+  in_file_ = end;
+  if (in_file_ == contents_.end) tail_.reset();
+  if (is_journaled_ && directory_->crowded() && Map()) closing.swap(writable_);  // as in Rest
+  return {};
+}
+
 void Segment::Publish(std::vector<format::StateFact> facts) {
   const TimePoint now = Clock::System().Now();
-  MutexLock lock(mutex_);
-  if (now - fresh_since_ > kFreshTime / 2) {
+  const MutexLock lock(mutex_);
+  if (now - fresh_since_ > kFreshTime / 2 || is_journaled_) {
     fresh_since_ = now;
     fresh_from_ = contents_.end;
   }
+  is_journaled_ = false;
+  in_file_ = written_;
+  PublishLocked(std::move(facts));
+}
+
+void Segment::PublishLocked(std::vector<format::StateFact> facts) {
   MergeFacts(std::move(facts), facts_);
   const auto known = static_cast<std::uint32_t>(contents_.entries.size());
   for (Block& block : new_blocks_) {
@@ -198,33 +275,42 @@ Status Segment::Undo() {
   new_blocks_.clear();
   new_entries_.clear();
   new_batches_.clear();
-  torn_ = true;
-  SegmentDirectory::WritableFile open;
+  const MutexLock writing(write_mutex_);
+  std::uint64_t end = 0;
   {
     const MutexLock lock(mutex_);
     written_ = contents_.end;
+    end = in_file_;
+  }
+  const Status cut = CutFile(end);
+  torn_ = !cut;
+  return cut;
+}
+
+Status Segment::CutFile(std::uint64_t end) {
+  SegmentDirectory::WritableFile open;
+  {
+    const MutexLock lock(mutex_);
     open = writable_;
   }
-  allocated_ = written_;
-  if (open != nullptr) {
-    const rocksdb::IOStatus cut = open->Truncate(written_, rocksdb::IOOptions(), nullptr);
-    GNEISS_RETURN_IF_ERROR(FromRocks(cut, "cut " + file().Name()));
-    const MutexLock lock(mutex_);
-    writable_.reset();  // its own position is still behind what was cut off
-  }
-  torn_ = false;
+  allocated_ = end;
+  if (open == nullptr) return {};
+  GNEISS_RETURN_IF_ERROR(FromRocks(open->Truncate(end, {}, nullptr), "cut " + file().Name()));
+  const MutexLock lock(mutex_);
+  writable_.reset();  // its own position is still behind what was cut off
   return {};
 }
 
 void Segment::BeginSync() {
+  std::ignore = WriteTail();  // Sync tries again
   SegmentDirectory::WritableFile file;
   std::uint64_t begin = 0, end = 0;
   {
     const MutexLock lock(mutex_);
-    if (writable_ == nullptr || synced_ == contents_.end) return;  // Sync opens it
+    if (writable_ == nullptr || synced_ == in_file_) return;  // Sync opens it
     file = writable_;
     begin = synced_;
-    end = contents_.end;
+    end = in_file_;
   }
   file->RangeSync(begin, end - begin, rocksdb::IOOptions(), nullptr).PermitUncheckedError();
 }
@@ -235,8 +321,9 @@ void Segment::StartWriteback(std::uint64_t unit) {
   {
     const MutexLock lock(mutex_);
     begin = std::max(synced_, written_back_);
-    end = contents_.end - (contents_.end % unit);
-    if (writable_ == nullptr || end <= begin) return;
+    end = in_file_ - (in_file_ % unit);
+    // Small units keep appends from waiting for locked pages, which those to a tail never do.
+    if (writable_ == nullptr || end <= begin || (is_journaled_ && unit < kWritebackBytes)) return;
     file = writable_;
     written_back_ = end;
   }
@@ -245,7 +332,7 @@ void Segment::StartWriteback(std::uint64_t unit) {
 
 bool Segment::IsActiveSince(TimePoint time) const {
   const MutexLock lock(mutex_);
-  return !closed_ && fresh_since_ > time;
+  return !closed_ && (fresh_since_ > time || tail_ != nullptr);
 }
 
 void Segment::NoteNameSynced() {
@@ -253,25 +340,15 @@ void Segment::NoteNameSynced() {
   name_synced_ = true;
 }
 
-bool Segment::is_durable() const {
+bool Segment::is_synced() const {
   const MutexLock lock(mutex_);
   if (sync_failure_) return false;
-  return file_.sealed || is_retired_ ||
-         (name_synced_ && std::max(synced_, journaled_) == contents_.end);
-}
-
-void Segment::NoteJournaled() {
-  const MutexLock lock(mutex_);
-  journaled_ = contents_.end;
-}
-
-std::uint32_t Segment::last_checksum() const {
-  const MutexLock lock(mutex_);
-  return contents_.last_checksum;
+  return file_.sealed || is_retired_ || (name_synced_ && synced_ == contents_.end);
 }
 
 Status Segment::Sync() {
   MutexLock one_at_a_time(sync_mutex_);
+  GNEISS_RETURN_IF_ERROR(WriteTail());
   SegmentDirectory::WritableFile file;
   SegmentFile named;
   std::uint64_t end = 0;
@@ -279,10 +356,10 @@ Status Segment::Sync() {
   {
     MutexLock lock(mutex_);
     if (sync_failure_) return std::unexpected(*sync_failure_);
-    if (file_.sealed || is_retired_ || (name_synced_ && synced_ == contents_.end)) return {};
+    if (file_.sealed || is_retired_ || (name_synced_ && synced_ == in_file_)) return {};
     file = writable_;
     named = file_;
-    end = contents_.end;
+    end = in_file_;
     name_synced = name_synced_;
   }
   if (file == nullptr) {
@@ -303,8 +380,9 @@ Status Segment::Sync() {
 bool Segment::Rest() {
   SegmentDirectory::WritableFile closing;  // after the mutex is released
   MutexLock lock(mutex_);
-  if (writable_ == nullptr || closed_ || !directory_->crowded()) return false;
-  if (BatchAt(contents_.entries.size() - 1)) closing.swap(writable_);
+  // WriteTail may be using it, and may have to cut the file.
+  if (writable_ == nullptr || closed_ || tail_ != nullptr || !directory_->crowded()) return false;
+  if (Map()) closing.swap(writable_);
   return writable_ == nullptr;
 }
 
@@ -344,8 +422,7 @@ std::string Segment::MakeEnd(const std::string& family_name) const {
 
 Status Segment::KeepMapped() {
   MutexLock lock(mutex_);
-  GNEISS_RETURN_IF_ERROR(BatchAt(contents_.entries.size() - 1));
-  return {};
+  return Map();
 }
 
 Status Segment::Seal(const std::string& family_name) {
@@ -451,8 +528,9 @@ Result<std::shared_ptr<Segment>> Segment::Recover(std::shared_ptr<SegmentDirecto
   if (contents.entries.empty()) return nullptr;
   std::shared_ptr<Segment> segment(new Segment(directory, file));
   segment->written_ = contents.end;
-  segment->allocated_ = contents.end;
+  const MutexLock writing(segment->write_mutex_);
   MutexLock lock(segment->mutex_);
+  segment->allocated_ = segment->in_file_ = contents.end;
   // Seal frees the blocks that are allocated behind the end, which is soon enough for a few.
   if (!file.sealed && (contents.end < mapping->size() || contents.end > kTrimmedAtStart)) {
     GNEISS_ASSIGN_OR_RETURN(const auto writable, directory->Reopen(file));

@@ -19,6 +19,7 @@
 #include "engine/format/format.h"
 #include "engine/rocks/batch_properties.h"
 #include "engine/segment/segment_directory.h"
+#include "engine/segment/segment_tail.h"
 #include "protocol/base/clock.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/mutex.h"
@@ -37,6 +38,8 @@ using BeforeDrop = std::function<Status(const SegmentFile& file, Offset begin)>;
 // each batch is written once, and stays where it is when RocksDB takes the file over.
 //
 //   Append, Publish   write batches; then readers see them
+//   AppendToTail      the same in memory, for batches that the journal makes durable
+//   WriteTail         moves those to the file
 //   Undo              takes back what was not published: the file ends where readers know
 //   WriteIndex        fsyncs, and describes the batches so far in a file, for the next start
 //   Seal              appends the index; from then on it is an SST and is not written to any more
@@ -72,18 +75,33 @@ class Segment {
   // It may stay small for long, so little disk space is allocated ahead.
   void AllocateSparingly() { allocates_sparingly_ = true; }
   // In the file when it returns, with the kernel: a killed process loses nothing of it.
-  // The same bytes are appended to `copy`.
-  rocksdb::IOStatus Append(std::span<const Batch> batches, std::string* copy = nullptr);
+  rocksdb::IOStatus Append(std::span<const Batch> batches) EXCLUDES(mutex_, write_mutex_);
   // `facts`: what the appended batches have changed.
   void Publish(std::vector<format::StateFact> facts = {}) EXCLUDES(mutex_);
-  Status Undo() EXCLUDES(mutex_);
+  Status Undo() EXCLUDES(mutex_, write_mutex_);
+
+  struct TailAppend {
+    std::uint32_t position = 0;
+    std::uint32_t previous_checksum = 0;  // the four bytes before `position`
+    SharedBytes blocks;
+    bool is_tail_full = false;    // true once for each call of WriteTail that is due
+    bool is_over_budget = false;  // WriteTail cannot wait
+  };
+  // Appends and publishes, without a system call. REQUIRES: the segment is not empty.
+  TailAppend AppendToTail(std::span<const Batch> batches, std::vector<format::StateFact> facts)
+      EXCLUDES(mutex_);
+  // After a failure the tail stays. Threads: any.
+  Status WriteTail() EXCLUDES(mutex_, write_mutex_);
+  // The same, and the disk gets it in time for the checkpoint.
+  Status WriteTailBehind() EXCLUDES(mutex_, write_mutex_);
+  // Whether this is its first record in that file. Threads: the journal's writer.
+  bool EnterJournalFile(std::uint64_t number) {
+    return std::exchange(journal_file_, number) != number;
+  }
 
   // Fsyncs what is published. After a failure nobody knows what is on disk, and it fails for ever.
   Status Sync() EXCLUDES(mutex_, sync_mutex_);
-  // Whether what is published survives a power cut, by Sync or by the journal.
-  bool is_durable() const EXCLUDES(mutex_);
-  void NoteJournaled() EXCLUDES(mutex_);
-  std::uint32_t last_checksum() const EXCLUDES(mutex_);
+  bool is_synced() const EXCLUDES(mutex_);
   // Errors: those of Sync. The index is only a shortcut, so a failure to write it is none.
   Status WriteIndex() EXCLUDES(mutex_, sync_mutex_);
   // After damage was found: the next start reads the whole file, and mends it.
@@ -118,6 +136,8 @@ class Segment {
   // Whether it is open and had an append after `time`, to within kFreshTime.
   bool IsActiveSince(TimePoint time) const EXCLUDES(mutex_);
 
+  // Its name before it is sealed.
+  SegmentFile name() const { return {family_id_, begin_}; }
   // Its name. It waits while Seal changes that.
   SegmentFile file() const EXCLUDES(mutex_);
   // Whoever reads it after its file has lost this name can do so still.
@@ -138,16 +158,23 @@ class Segment {
   BatchProperties properties() const EXCLUDES(mutex_);
   std::vector<format::TimeMark> time_marks() const EXCLUDES(mutex_);
 
-  // One batch; the mapping keeps its bytes.
+  // One batch. The mapping or else the tail keeps its bytes.
   struct StoredBatch {
     std::size_t index = 0;
     Offset base_offset;
     Offset last_offset;
     std::size_t at = 0;
     std::size_t bytes = 0;
-    std::shared_ptr<const FileMapping> mapping;
+    std::shared_ptr<const FileMapping> mapping{};
+    std::shared_ptr<const SegmentTail> tail{};
 
-    std::span<const std::byte> contents() const { return mapping->Slice(at, bytes); }
+    std::span<const std::byte> Slice(std::size_t from, std::size_t count) const {
+      return tail != nullptr ? tail->Slice(from, count) : mapping->Slice(from, count);
+    }
+    std::span<const std::byte> contents() const { return Slice(at, bytes); }
+    std::shared_ptr<const void> owner() const {
+      return tail != nullptr ? std::shared_ptr<const void>(tail) : mapping;
+    }
   };
   // The first batch whose last offset is at least `offset`; nothing behind the end. kStorage.
   Result<std::optional<StoredBatch>> Find(Offset offset) const EXCLUDES(mutex_);
@@ -161,10 +188,11 @@ class Segment {
 
   // Consecutive data blocks, not verified.
   struct Blocks {
-    std::shared_ptr<const FileMapping> mapping;
+    std::shared_ptr<const FileMapping> mapping;  // one of these two
+    std::shared_ptr<const SegmentTail> tail;
     std::span<const std::byte> bytes;
     Offset end;  // behind their last batch
-    // Written a moment ago, and so little that the page cache can be taken to have them.
+    // In the tail; or so few and so new that the page cache can be taken to have them.
     bool are_fresh = false;
   };
   // From the block that holds `offset`, with about `bytes` of batches from there. Nothing if the
@@ -224,7 +252,10 @@ class Segment {
   };
 
   Segment(std::shared_ptr<SegmentDirectory> directory, const SegmentFile& file)
-      : directory_(std::move(directory)), begin_(file.begin), file_(file) {}
+      : directory_(std::move(directory)),
+        family_id_(file.family_id),
+        begin_(file.begin),
+        file_(file) {}
 
   static Result<Contents> ReadBack(const FileMapping& file, const SegmentFile& of,
                                    Contents contents);
@@ -236,10 +267,13 @@ class Segment {
   static std::uint32_t ChecksumAtEndOf(std::span<const std::byte> blocks);
   static std::uint32_t CrcWith(const Batch& batch, std::uint32_t crc);
   Result<SegmentDirectory::WritableFile> Writable() EXCLUDES(mutex_);
-  rocksdb::IOStatus AppendToFile(std::string_view text);
-  rocksdb::IOStatus Write(std::string_view text);
-  rocksdb::IOStatus FlushBuffer();
-  std::size_t WriteBlock(std::span<const Batch> batches, rocksdb::IOStatus& status);
+  rocksdb::IOStatus AppendToFile(std::string_view text, std::uint64_t end) REQUIRES(write_mutex_);
+  Status WriteTailLocked() REQUIRES(write_mutex_) EXCLUDES(mutex_);
+  Status CutFile(std::uint64_t end) REQUIRES(write_mutex_) EXCLUDES(mutex_);
+  template <class Write>
+  void EncodeBlocks(std::span<const Batch> batches, Write write);
+  void PublishLocked(std::vector<format::StateFact> facts) REQUIRES(mutex_);
+  Status Map() const REQUIRES(mutex_);
   Status WriteEnd(const std::string& family_name) EXCLUDES(mutex_);
   Status FailForGood(const Error& error) EXCLUDES(mutex_);
   bool IsFileTruncated() const EXCLUDES(mutex_);
@@ -249,34 +283,41 @@ class Segment {
 
   const std::shared_ptr<SegmentDirectory> directory_;
   mutable std::atomic<bool> was_refused_ = false;  // by CheckCanBeIngested
+  const std::uint32_t family_id_;
   const Offset begin_;
   const TimePoint made_at_ = Clock::System().Now();
   std::atomic<bool> closed_ = false;
   mutable std::atomic<bool> is_index_discarded_ = false;
 
   // Of who writes.
-  std::uint64_t written_ = 0;    // with what is still buffered
-  std::uint64_t allocated_ = 0;  // on the disk
+  std::uint64_t written_ = 0;  // with what is not published
   std::uint32_t written_checksum_ = 0;
-  bool allocates_sparingly_ = false;
-  std::string* copy_ = nullptr;     // during Append
-  bool torn_ = false;               // there is more behind it, which could not be cut off
-  std::vector<Entry> new_entries_;  // not published
+  bool allocates_sparingly_ = false;  // set before the first append
+  bool torn_ = false;                 // there is more behind it, which could not be cut off
+  std::vector<Entry> new_entries_;    // not published
   std::vector<Block> new_blocks_;
   std::vector<BatchPropertiesBuilder::Batch> new_batches_;
 
-  Mutex sync_mutex_;          // one at a time fsyncs; comes before mutex_
-  mutable Mutex name_mutex_;  // held during the rename; between the other two
+  std::uint64_t journal_file_ = 0;
+
+  // In the order in which they are taken.
+  Mutex sync_mutex_;          // one at a time fsyncs
+  Mutex write_mutex_;         // one at a time writes to the file
+  mutable Mutex name_mutex_;  // held during the rename
   mutable Mutex mutex_;       // event loops take it, so it is not held while the disk is written
   SegmentFile file_ GUARDED_BY(mutex_);  // it is sealed while others fsync
   // Null: not open, and the file holds nothing behind what is published.
   SegmentDirectory::WritableFile writable_ GUARDED_BY(mutex_);
+  std::uint64_t allocated_ GUARDED_BY(write_mutex_) = 0;  // on the disk
   Contents contents_ GUARDED_BY(mutex_);
+  std::uint64_t in_file_ GUARDED_BY(mutex_) = 0;  // so much of it; the tail has the rest
+  std::shared_ptr<SegmentTail> tail_ GUARDED_BY(mutex_);
+  bool is_tail_full_ GUARDED_BY(mutex_) = false;
+  bool is_journaled_ GUARDED_BY(mutex_) = false;  // its last append
   // The file from this position on was published at this time or later.
   std::uint64_t fresh_from_ GUARDED_BY(mutex_) = 0;
   TimePoint fresh_since_ GUARDED_BY(mutex_){};
   std::uint64_t synced_ GUARDED_BY(mutex_) = 0;  // so much of it
-  std::uint64_t journaled_ GUARDED_BY(mutex_) = 0;
   std::uint64_t written_back_ GUARDED_BY(mutex_) = 0;
   std::uint64_t indexed_ GUARDED_BY(mutex_) = 0;
   Offset recovered_facts_end_ GUARDED_BY(mutex_) = begin_;

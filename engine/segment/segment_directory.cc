@@ -18,6 +18,8 @@
 #include "engine/files/keep_damaged.h"
 #include "engine/files/timed_write.h"
 #include "engine/format/format.h"
+#include "engine/segment/segment_tail.h"
+#include "protocol/base/process_memory.h"
 
 namespace gneiss::engine {
 namespace {
@@ -256,8 +258,23 @@ SegmentDirectory::Limits SegmentDirectory::SteadyLimits() const {
 
 bool SegmentDirectory::admits_steady() const {
   const int taken = *steady_seats_taken_;
-  return !full() && taken < seats_ / 3 &&
+  return !full() && taken < seats_ * 4 / 5 &&
          std::cmp_less(taken, steady_memory_ / kMemoryPerBatch / kSteadyBatchesLeast);
+}
+
+std::size_t SegmentDirectory::TailBytesMax() const {
+  const auto seats = static_cast<std::size_t>(std::max(seats_taken_->load(), 1));
+  return std::min(tail_memory_ / seats, kTailBytesMax);
+}
+
+void SegmentDirectory::SetTailMemory(std::size_t of_store, std::size_t of_process) {
+  tail_memory_ = of_store;
+  all_tail_memory_ = of_process;
+}
+
+// Tails have spare room, and readers keep some, hence twice the budget.
+bool SegmentDirectory::AreTailsOverBudget() const {
+  return SegmentTail::BytesOfProcess() / 2 > all_tail_memory_ || ProcessMemory::Own().IsShort();
 }
 
 void SegmentDirectory::AddUnindexed(std::int64_t bytes) {

@@ -102,6 +102,11 @@ class SegmentDirectory {
   Limits BusyLimits() const { return LimitsAmong(*seats_taken_ - *steady_seats_taken_); }
   Limits SteadyLimits() const;
 
+  // At this size a segment's tail is written, so that all tails of the store fit into its budget.
+  std::size_t TailBytesMax() const;
+  void SetTailMemory(std::size_t of_store, std::size_t of_process);
+  bool AreTailsOverBudget() const;
+
   // The bytes that a start would read: those of segments that no index covers.
   void AddUnindexed(std::int64_t bytes);
   std::int64_t unindexed() const { return unindexed_; }
@@ -142,6 +147,7 @@ class SegmentDirectory {
   using Count = std::shared_ptr<std::atomic<int>>;  // what it counts may outlive the directory
   std::atomic<int> seats_ = 1000;
   std::atomic<std::size_t> steady_memory_ = SIZE_MAX;
+  std::atomic<std::size_t> tail_memory_ = SIZE_MAX, all_tail_memory_ = SIZE_MAX;
   const Count seats_taken_ = std::make_shared<std::atomic<int>>(0);
   const Count steady_seats_taken_ = std::make_shared<std::atomic<int>>(0);
   std::atomic<std::int64_t> open_bytes_max_ = std::int64_t{20} << 30;

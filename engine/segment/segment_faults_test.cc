@@ -128,7 +128,8 @@ TEST_F(SegmentFaultsTest, AfterAFailedFsyncNothingIsWrittenUntilTheStoreIsReopen
     SetFlushMessages(1);
     Next("b");
     disk().FailSyncs(On::kSegments, failure);
-    EXPECT_EQ(TryAppend(NextBatch("refused")).error().code, Errc::kStorage);
+    const std::string not_journaled(kJournaledBytesMax, 'r');
+    EXPECT_EQ(TryAppend(NextBatch(not_journaled)).error().code, Errc::kStorage);
     disk().FailSyncs(On::kSegments, rocksdb::IOStatus::OK());
     EXPECT_EQ(TryAppend(NextBatch("refused")).error().code, Errc::kStorage);
     EXPECT_FALSE(TryTakeOver().has_value());

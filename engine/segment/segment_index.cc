@@ -184,6 +184,7 @@ std::uint64_t Segment::unindexed_bytes() const {
 
 void Segment::Retire() {
   const MutexLock one_at_a_time(sync_mutex_);
+  const MutexLock writing(write_mutex_);
   const MutexLock lock(mutex_);
   is_retired_ = true;
   SetIndexed(contents_.end);

@@ -1,98 +1,63 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <atomic>
-#include <deque>
+#include <filesystem>
 #include <functional>
-#include <map>
 #include <memory>
-#include <span>
-#include <string>
+#include <vector>
 
-#include "engine/files/log_frame.h"
-#include "engine/segment/segment.h"
-#include "protocol/base/worker.h"
+#include "engine/segment/journal.h"
 
 namespace gneiss::engine {
 
-// ON DISK: never rename. The files are in the segments' directory, numbered from 1.
-inline constexpr char kJournalExtension[] = ".journal";
-
-// What one append has written to a segment (docs/on-disk-format.md#the-journal).
-struct JournalRecord {
-  SegmentFile file;
-  std::uint32_t position = 0;
-  std::uint32_t previous_checksum = 0;  // the four bytes before `position`
-  std::string_view blocks{};
-
-  std::string EncodeHeader() const;
-  static std::optional<JournalRecord> Decode(std::string_view text);
-};
-
-// SegmentJournal makes appends to many segments durable with one fsync: it holds a copy of their
-// bytes until a checkpoint has fsynced the segments (docs/decisions/0058-segment-journal.md).
-// Threads: the committer's for Append and Commit, any for the rest.
+// SegmentJournal is one store's use of the Journal of its log directory. That exists while any of
+// the directory's stores is open. Threads: any.
 class SegmentJournal {
  public:
   struct Options {
-    std::size_t file_bytes = 0;  // a checkpoint begins at this size
-    std::function<bool()> is_low_on_space;
-    std::function<void(const Error&)> on_failure;  // of a checkpoint in the background
+    std::filesystem::path store;
+    std::shared_ptr<rocksdb::FileSystem> file_system;
+    std::size_t file_bytes = 0;  // the store's share of a journal file
+    std::function<bool()> is_low_on_space = [] { return false; };        // may outlive the store
+    std::function<void(const Error&)> on_failure = [](const Error&) {};  // in the background
   };
-  SegmentJournal(std::shared_ptr<SegmentDirectory> directory, Options options)
-      : directory_(std::move(directory)), options_(std::move(options)) {}
+  // Writes what the store's segments lack from the journal. Comes before anything reads them.
+  static Result<std::unique_ptr<SegmentJournal>> Open(Options options);
+  // Only that replay.
+  static Status Replay(const std::filesystem::path& store);
+  // What no checkpoint has covered stays in the journal. REQUIRES: all submissions are done.
+  ~SegmentJournal();
+  SegmentJournal(const SegmentJournal&) = delete;
+  SegmentJournal& operator=(const SegmentJournal&) = delete;
 
-  // Segment::Append, with a copy for the next Commit. REQUIRES: the segment is durable and not
-  // empty.
-  rocksdb::IOStatus Append(const std::shared_ptr<Segment>& segment,
-                           std::span<const Segment::Batch> batches);
-  // Makes these segments durable, unless the journal is full or fails: then they need their own
-  // fsyncs. Returns the bytes written. REQUIRES: the appends are published.
-  std::size_t Commit() EXCLUDES(mutex_);
-  void Discard();
+  bool is_usable() const { return member_->store >= 0 && !journal_->is_low_on_space(); }
+  // REQUIRES: is_usable() was true, and all that the segments had before is durable or submitted.
+  void Submit(std::vector<Journal::Append> appends,
+              std::move_only_function<void(const Status&)> done);
+  // Fsyncs the segments of the submissions that have failed. Until then their batches must not be
+  // acknowledged or served.
+  Status SyncFailed();
+  // Adds segments whose own fsync has failed.
+  void NoteFailed(const std::vector<std::shared_ptr<Segment>>& segments);
 
   // Before a segment is created. After a truncation, an earlier one may have had its name.
-  Status Forget(const SegmentFile& name) EXCLUDES(mutex_, checkpoint_mutex_);
-  // Fsyncs all segments that the journal has copies of, and deletes its files.
-  Status Checkpoint() EXCLUDES(mutex_, checkpoint_mutex_);
-  // Ends the background checkpoints.
-  void Stop() { worker_.Stop(); }
+  Status Forget(const SegmentFile& name);
+  // Afterwards the segments have all of the store's records, and the journal has none.
+  Status Checkpoint();
+  void AwaitWriter() { journal_->AwaitWriter(); }
+  Status RunSyncs(std::size_t tasks, const std::function<Status(std::size_t)>& task) {
+    return journal_->RunSyncs(tasks, task);
+  }
 
  private:
-  struct File {
-    std::filesystem::path path;
-    TimePoint created_at;
-    std::map<SegmentFile, std::weak_ptr<Segment>> segments{};
-    std::unique_ptr<rocksdb::FSWritableFile> writable{};  // null: closed
-    wal::Framer framer{};
-    std::size_t bytes = 0;
-  };
-  struct Pending {
-    std::shared_ptr<Segment> segment;
-    std::size_t bytes = 0;  // of records_
-  };
+  struct Shared;
+  static Shared& SharedOf(const std::filesystem::path& log_dir);
+  SegmentJournal(Shared& shared, Journal& journal, std::shared_ptr<Journal::Member> member)
+      : shared_(shared), journal_(&journal), member_(std::move(member)) {}
 
-  File* OpenFile() REQUIRES(mutex_);
-  Status WritePending(File& file);
-  void RunCheckpoints() EXCLUDES(mutex_, checkpoint_mutex_);
-  Status CheckpointClosedFiles(bool is_background) EXCLUDES(mutex_, checkpoint_mutex_);
-
-  const std::shared_ptr<SegmentDirectory> directory_;
-  const Options options_;
-  std::vector<Pending> pending_;  // the committer's, as is records_
-  std::string records_;
-
-  Mutex checkpoint_mutex_;                     // comes before mutex_
-  Mutex mutex_;                                // held during Commit's fsync
-  std::deque<File> files_ GUARDED_BY(mutex_);  // only the last one can be open
-  std::uint64_t last_number_ GUARDED_BY(mutex_) = 0;
-  bool has_task_ GUARDED_BY(mutex_) = false;
-  Worker worker_{"segment-journal", {.idle_max = std::chrono::seconds(10)}};
+  Shared& shared_;
+  Journal* const journal_;
+  const std::shared_ptr<Journal::Member> member_;
 };
-
-// Writes what a power cut has taken from the segments of `store`, fsyncs them, and deletes the
-// journal. Comes before anything else reads them.
-Status ReplayJournal(const std::filesystem::path& store, rocksdb::FileSystem& files);
-Result<bool> HasJournal(const std::filesystem::path& store);
 
 }  // namespace gneiss::engine

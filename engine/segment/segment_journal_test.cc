@@ -2,42 +2,21 @@
 #include <gtest/gtest.h>
 #include <fstream>
 
+#include "engine/api/device_scan.h"
 #include "engine/repair/repair.h"
-#include "engine/segment/segment_journal.h"
 #include "engine/snapshot/directory_copy.h"
 #include "engine/testing/comes_true.h"
 #include "engine/testing/damage.h"
+#include "engine/testing/journal_fixture.h"
 #include "engine/testing/replicated_log.h"
-#include "engine/testing/segmented_fixture.h"
 
 namespace gneiss::engine {
 namespace {
 
 using testing::Values;
 
-class SegmentJournalTest : public testing::SegmentedFixture {
+class SegmentJournalTest : public testing::JournalFixture {
  protected:
-  SegmentJournalTest() {
-    engine_options_.segments.journal_segments_min = 1;
-    config_.flush_messages = 1;
-    Reopen();
-  }
-
-  // Each in a write of its own. The first of a segment is not journaled.
-  void Write(int count, char filler = 'v') {
-    for (int i = 0; i < count; ++i) Append({written_.emplace_back(700, filler)});
-  }
-  std::vector<std::filesystem::path> Journals() const {
-    return testing::FilesWith(SegmentsDir(), kJournalExtension);
-  }
-  std::filesystem::path SegmentPath() const {
-    return testing::FilesWith(SegmentsDir(), ".open").at(0);
-  }
-  void CutPower() {
-    disk().CutPower();
-    Abandon();
-    disk().DropUnsynced();
-  }
   void TruncateAll() {
     const LeaderEpoch epoch = log_->leader_epoch() + 1;
     ASSERT_TRUE(log_->BecomeFollower(epoch));
@@ -49,8 +28,7 @@ class SegmentJournalTest : public testing::SegmentedFixture {
   static void Overwrite(const std::filesystem::path& file, const std::string& text) {
     std::ofstream(file, std::ios::binary) << text;
   }
-
-  Values written_;
+  std::uintmax_t InFile() const { return std::filesystem::file_size(SegmentPath()); }
 };
 
 TEST_F(SegmentJournalTest, ItRestoresWhatAPowerCutTakesFromASegment) {
@@ -62,8 +40,55 @@ TEST_F(SegmentJournalTest, ItRestoresWhatAPowerCutTakesFromASegment) {
   EXPECT_TRUE(Journals().empty());
 }
 
+TEST_F(SegmentJournalTest, ReadersGetTheTailAndTheFileAlike) {
+  Write(10);
+  EXPECT_LT(InFile(), 1000U);
+  const auto early = Read(Offset(0), {.bytes_max = SIZE_MAX, .upper_bound = Offset(10)});
+  for (int i = 0; i < 300; ++i) {
+    Write(1, static_cast<char>('a' + (i % 26)));
+    const auto end = Offset(std::ssize(written_));
+    const auto view = Read(end - 3, {.bytes_max = SIZE_MAX, .upper_bound = end});
+    ASSERT_EQ(testing::ValuesOf(*view), Values(written_.end() - 3, written_.end()));
+  }
+  EXPECT_TRUE(testing::ComesTrue([this] { return InFile() > 2 * kTailBytesMax; }));
+  EXPECT_EQ(ReadAll(), written_);
+  EXPECT_EQ(testing::ValuesOf(*early), Values(written_.begin(), written_.begin() + 10));
+  TakeOver();
+  EXPECT_EQ(ReadAll(), written_);
+}
+
+TEST_F(SegmentJournalTest, WithoutMemoryForTailsABatchIsInItsFileWhenItIsAcknowledged) {
+  Write(1);
+  store().SetBudget({.tail_memory = 0, .all_tail_memory = 0});
+  Write(3);
+  EXPECT_GT(InFile(), 4U * 700);
+  EXPECT_EQ(Journals().size(), 1U);
+}
+
+TEST_F(SegmentJournalTest, ALargeBatchIsWrittenOnceAndBehindTheTail) {
+  Write(3);
+  Append({written_.emplace_back(200'000, 'L')});
+  EXPECT_GT(InFile(), 200'000U + (3 * 700));
+  Write(2);
+  EXPECT_LT(std::filesystem::file_size(Journals().at(0)), 100'000U);
+  LosePower();
+  EXPECT_EQ(ReadAll(), written_);
+}
+
+TEST_F(SegmentJournalTest, AVerificationCoversTheTail) {
+  Write(5);
+  std::size_t read = 0;
+  const auto count = [&](std::size_t bytes) -> Status {
+    read += bytes;
+    return {};
+  };
+  EXPECT_TRUE(VerifyOnDevice(*log_, Offset(0), Offset(5), count, {}));
+  EXPECT_GT(read, 5U * 700);
+}
+
 TEST_F(SegmentJournalTest, ItFillsPagesThatWereNeverWritten) {
   Write(30);
+  ASSERT_TRUE(Partition()->segments().segments()->back()->WriteTail());
   Abandon();
   Overwrite(SegmentPath(), testing::ContentsOfFile(SegmentPath()).replace(4096, 8192, 8192, '\0'));
   Open();
@@ -86,14 +111,17 @@ TEST_F(SegmentJournalTest, ASyncedWriteCoversTheUnsyncedOnesBeforeIt) {
   EXPECT_EQ(ReadAll(), written_);
 }
 
-TEST_F(SegmentJournalTest, CheckpointsAndAShutdownDeleteItsFiles) {
+TEST_F(SegmentJournalTest, AShutdownDeletesItsFilesAndCheckpointsRecycleThem) {
   Write(3);
   ASSERT_EQ(Journals().size(), 1U);
   Close();
-  EXPECT_TRUE(Journals().empty());
+  EXPECT_FALSE(std::filesystem::exists(JournalDir()));
   engine_options_.segments.journal_file_bytes = 1;
   Open();
-  Write(20);
+  EXPECT_TRUE(testing::ComesTrue([this] {
+    Write(1);
+    return disk().journal_files_reused() > 3;
+  }));
   EXPECT_TRUE(testing::ComesTrue([this] { return Journals().empty(); }));
   LosePower();
   EXPECT_EQ(ReadAll(), written_);
@@ -111,11 +139,12 @@ TEST_F(SegmentJournalTest, ASegmentThatReusesANameEndsTheCopiesOfTheEarlierOne) 
 
 TEST_F(SegmentJournalTest, AnOutdatedJournalChangesNothing) {
   Write(5);
-  const std::string outdated = testing::ContentsOfFile(Journals().at(0));
+  const std::filesystem::path path = Journals().at(0);
+  const std::string outdated = testing::ContentsOfFile(path);
   TruncateAll();
   Write(2, 'w');
   Abandon();
-  Overwrite(Journals().at(0), outdated);
+  Overwrite(path, outdated);
   Open();
   EXPECT_EQ(ReadAll(), written_);
 }
@@ -144,31 +173,34 @@ TEST_F(SegmentJournalTest, AFailedCheckpointFailsTheStoreAndKeepsTheJournal) {
   EXPECT_EQ(ReadAll().back(), "second");
 }
 
-TEST_F(SegmentJournalTest, AFailedWriteIsNotJournaled) {
+TEST_F(SegmentJournalTest, AFailedWriteKeepsTheTailAndLeavesNothingOfItsOwn) {
   Write(2);
   disk().FailWrites(On::kSegments, rocksdb::IOStatus::NoSpace());
-  EXPECT_FALSE(TryAppend(testing::BatchOf({"refused"})));
+  EXPECT_FALSE(TryAppend(testing::BatchOf({std::string(200'000, 'r')})));
   disk().FailWrites(On::kSegments, rocksdb::IOStatus::OK());
   ASSERT_TRUE(
       testing::ComesTrue([this] { return TryAppend(testing::BatchOf({"next"})).has_value(); }));
   written_.emplace_back("next");
+  Write(2);
   LosePower();
   EXPECT_EQ(ReadAll(), written_);
 }
 
 TEST_F(SegmentJournalTest, ARepairAndACopyOfTheDirectoryTakeItAlong) {
   Write(5);
+  ASSERT_TRUE(engine_->log_ends().RecordNow());
   CutPower();
   const testing::TempDir other;
   ASSERT_TRUE(CopyDataDirectories({.data_dirs = {dir_.path()}, .metadata_dir = dir_.path()},
                                   other / "copy"));
-  EXPECT_TRUE(std::filesystem::exists(other / "copy/store-00/segments/1.journal"));
+  EXPECT_EQ(ListJournal(other / "copy" / kJournalDirectory).value().size(), 1U);
+  EXPECT_TRUE(RepairStore({.store = dir_ / "store-00", .dry_run = true}).value().lost.empty());
   ASSERT_TRUE(RepairStore({.store = dir_ / "store-00"}));
   EXPECT_GT(std::filesystem::file_size(SegmentPath()), 5U * 700);
 }
 
-// The damages of compat-tests/damage. After a kill the segment still has everything.
-TEST_F(SegmentJournalTest, DamageToItLosesNothingUnlessThePowerIsCutToo) {
+// The damages of compat-tests/damage.
+TEST_F(SegmentJournalTest, DamageToItLosesNothingThatTheSegmentsHave) {
   const std::function<void(std::string&)> damages[] = {
       [](std::string& text) { text[text.size() / 2] ^= 1; },
       [](std::string& text) { text.replace(1024, 512, 512, '\0'); },
@@ -177,6 +209,7 @@ TEST_F(SegmentJournalTest, DamageToItLosesNothingUnlessThePowerIsCutToo) {
   char filler = '0';
   for (const auto& damage : damages) {
     for (int i = 0; i < 6; ++i) Write(1, ++filler);
+    ASSERT_TRUE(Partition()->segments().segments()->back()->WriteTail());
     Abandon();
     std::string text = testing::ContentsOfFile(Journals().at(0));
     damage(text);
@@ -189,12 +222,32 @@ TEST_F(SegmentJournalTest, DamageToItLosesNothingUnlessThePowerIsCutToo) {
 TEST_F(SegmentJournalTest, DamageAndAPowerCutTakeThePartitionOfflineAndSpareTheLaterRecords) {
   for (const char filler : {'a', 'b', 'c', 'd'}) Write(1, filler);
   CutPower();
-  testing::FlipText(SegmentsDir(), kJournalExtension, written_[2]);
+  testing::FlipText(JournalDir(), kJournalExtension, written_[2]);
   OpenEngine();
   EXPECT_FALSE(engine_->OpenPartition(tp_, topic_id_, config_));
   engine_options_.skips_lost_records = true;
   Reopen();
   EXPECT_EQ(ReadAll(), (Values{written_[0], written_[1], written_[3]}));
+}
+
+TEST_F(SegmentJournalTest, ALossAtItsEndTakesThePartitionOfflineIfTheLogEndWasNoted) {
+  for (const char filler : {'a', 'b', 'c'}) Write(1, filler);
+  ASSERT_TRUE(engine_->log_ends().RecordNow());
+  Abandon();
+  testing::FlipText(JournalDir(), kJournalExtension, written_[2]);
+  OpenEngine();
+  EXPECT_FALSE(engine_->OpenPartition(tp_, topic_id_, config_));
+}
+
+TEST_F(SegmentJournalTest, TheJournalOfAnEarlierReleaseIsReplayed) {
+  Write(5);
+  CutPower();
+  const std::filesystem::path journal = Journals().at(0);
+  ASSERT_TRUE(WriteStoreJournal(disk(), journal, 0));
+  std::filesystem::rename(JournalDir() / "store-00/1.journal", SegmentsDir() / "1.journal");
+  std::filesystem::remove_all(JournalDir());
+  Open();
+  EXPECT_EQ(ReadAll(), written_);
 }
 
 TEST_F(SegmentJournalTest, ARetryThatIsAcknowledgedAfterAKillIsDurable) {
@@ -212,15 +265,17 @@ TEST_F(SegmentJournalTest, ARetryThatIsAcknowledgedAfterAKillIsDurable) {
   EXPECT_EQ(ReadAll(), (Values{"a", "b"}));
 }
 
-TEST_F(SegmentJournalTest, ItDoesNotReplaceWhatAnOlderReleaseHasWrittenSince) {
+TEST_F(SegmentJournalTest, ARestoredFileDoesNotReplaceWhatWasWrittenSince) {
   Write(4);
   CutPower();
-  std::filesystem::rename(Journals().at(0), dir_ / "ignored");
+  const std::filesystem::path journal = Journals().at(0);
+  std::filesystem::rename(journal, dir_ / "ignored");
   Open();
   written_.resize(1);
   Write(1, 'w');
   Abandon();
-  std::filesystem::rename(dir_ / "ignored", SegmentsDir() / "1.journal");
+  std::filesystem::create_directory(JournalDir());
+  std::filesystem::rename(dir_ / "ignored", journal);
   Open();
   EXPECT_EQ(ReadAll(), written_);
 }

@@ -63,13 +63,10 @@ void SegmentList::Begin(SegmentDirectory::Seat seat) {
   seat_ = std::move(seat);
 }
 
-bool SegmentList::Publish(std::vector<format::StateFact> facts,
-                          const SegmentDirectory::Limits& limits) {
-  const std::uint64_t before = open_->file_bytes();
-  open_->Publish(std::move(facts));
+bool SegmentList::Published(std::uint64_t position, const SegmentDirectory::Limits& limits) {
   const std::uint64_t after = open_->file_bytes();
-  traffic_ += after - before;
-  if (before == 0) {
+  traffic_ += after - position;
+  if (position == 0) {
     MutexLock lock(mutex_);
     Segments with = segments_ != nullptr ? *segments_ : Segments();
     with.push_back(open_);
@@ -79,8 +76,10 @@ bool SegmentList::Publish(std::vector<format::StateFact> facts,
       {limits.bytes, bytes_max_.load(), has_steady_seat() ? step_bytes_.load() : INT64_MAX});
   const std::size_t batches = open_->batches();
   const bool makes_room = batches >= kBatchesWithoutHeadroom && ProcessMemory::Own().IsShort();
-  if (after < static_cast<std::uint64_t>(bytes_max) && batches < limits.batches && !makes_room)
+  if (after < static_cast<std::uint64_t>(bytes_max) && batches < limits.batches && !makes_room &&
+      open_->fact_count() < limits.facts) {
     return true;
+  }
   open_->Rest();
   CloseOpen();
   return false;

@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <future>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -86,9 +87,22 @@ class SegmentList {
   // The segment that is written to; null: a new one is to be made.
   const std::shared_ptr<Segment>& open() const { return open_; }
   void SetOpen(std::shared_ptr<Segment> segment) { open_ = std::move(segment); }
-  // Readers may see what was appended. False: the segment is full, and none is open any more.
-  bool Publish(std::vector<format::StateFact> facts, const SegmentDirectory::Limits& limits)
-      EXCLUDES(mutex_);
+  // After the open segment has published what it has from `position` on. False: it is full, and
+  // none is open any more.
+  bool Published(std::uint64_t position, const SegmentDirectory::Limits& limits) EXCLUDES(mutex_);
+  // Whether all of its segments' batches are fsynced, or were submitted to the journal.
+  bool is_durable() const { return is_durable_; }
+  void SetDurable(bool is_durable) {
+    is_durable_ = is_durable;
+    if (syncing_.valid()) syncing_ = {};
+  }
+  // Another thread fsyncs them, and says whether it has succeeded.
+  void SetSyncing(const std::shared_future<bool>& is_synced) {
+    if (!is_durable_) syncing_ = is_synced;
+  }
+  void AwaitSync() {
+    if (syncing_.valid()) SetDurable(syncing_.get());
+  }
   void CloseOpen();
   // Whether the next append finds its file open, and so needs no further file descriptor.
   bool has_descriptor() const { return has_descriptor_; }
@@ -156,6 +170,8 @@ class SegmentList {
   std::optional<SegmentDirectory::Seat> steady_seat_;
   std::size_t share_ = 0;
   bool has_descriptor_ = false;
+  bool is_durable_ = false;
+  std::shared_future<bool> syncing_;
   bool held_ = false;
   bool stays_in_log_ = false;
   TimePoint window_began_{};

@@ -58,7 +58,11 @@ std::uint64_t Segment::file_bytes() const {
 
 bool Segment::IsFileTruncated() const {
   const SegmentFile named = file();
-  const std::uint64_t written = file_bytes();
+  std::uint64_t written = 0;
+  {
+    const MutexLock lock(mutex_);
+    written = in_file_;
+  }
   std::error_code error;
   const std::uintmax_t size = std::filesystem::file_size(directory_->PathOf(named), error);
   if (!error) return size < written;
@@ -109,21 +113,29 @@ Result<std::optional<Segment::StoredBatch>> Segment::At(std::size_t index) const
   return BatchAt(index);
 }
 
+Status Segment::Map() const {
+  has_lost_pages_ |= mapping_ != nullptr && mapping_->lost();
+  if (mapping_ != nullptr && mapping_->size() >= contents_.end && !mapping_->lost()) return {};
+  GNEISS_ASSIGN_OR_RETURN(mapping_,
+                          FileMapping::Open(directory_->PathOf(file_), MappedBytes(contents_.end)));
+  return {};
+}
+
 Result<Segment::StoredBatch> Segment::BatchAt(std::size_t index) const {
   const Entry& entry = contents_.entries[index];
-  const std::size_t end = contents_.end;
-  has_lost_pages_ |= mapping_ != nullptr && mapping_->lost();
-  if (mapping_ == nullptr || mapping_->size() < end || mapping_->lost()) {
-    GNEISS_ASSIGN_OR_RETURN(mapping_,
-                            FileMapping::Open(directory_->PathOf(file_), MappedBytes(end)));
+  StoredBatch batch{
+      .index = index,
+      .base_offset = index == 0 ? begin_ : contents_.entries[index - 1].last_offset + 1,
+      .last_offset = entry.last_offset,
+      .at = entry.at,
+      .bytes = entry.bytes};
+  if (entry.at >= in_file_) {
+    batch.tail = tail_;
+    return batch;
   }
-  const Offset base = index == 0 ? begin_ : contents_.entries[index - 1].last_offset + 1;
-  return StoredBatch{.index = index,
-                     .base_offset = base,
-                     .last_offset = entry.last_offset,
-                     .at = entry.at,
-                     .bytes = entry.bytes,
-                     .mapping = mapping_};
+  GNEISS_RETURN_IF_ERROR(Map());
+  batch.mapping = mapping_;
+  return batch;
 }
 
 std::optional<Segment::Blocks> Segment::BlocksFrom(Offset offset, std::size_t bytes) const {
@@ -135,14 +147,16 @@ std::optional<Segment::Blocks> Segment::BlocksFrom(Offset offset, std::size_t by
   if (!batch || has_lost_pages_) return std::nullopt;
   const auto first = std::prev(std::ranges::upper_bound(blocks, batch->at, {}, &Block::at));
   // A quarter more, for keys and trailers.
-  const std::size_t until = batch->at + std::min<std::size_t>(bytes, contents_.end) / 4 * 5;
+  const std::size_t end = batch->tail != nullptr ? contents_.end : in_file_;
+  const std::size_t until = std::min(end - 1, batch->at + (std::min(bytes, end) / 4 * 5));
   const auto behind = std::ranges::upper_bound(first, blocks.end(), until, {}, &Block::at);
   const bool is_all = behind == blocks.end();
-  const auto range =
-      batch->mapping->Slice(first->at, (is_all ? contents_.end : behind->at) - first->at);
-  const bool are_fresh = first->at >= fresh_from_ && contents_.end - first->at <= kFreshBytes &&
-                         Clock::System().Now() - fresh_since_ < kFreshTime;
+  const auto range = batch->Slice(first->at, (is_all ? end : behind->at) - first->at);
+  const bool are_fresh =
+      batch->tail != nullptr || (first->at >= fresh_from_ && end - first->at <= kFreshBytes &&
+                                 Clock::System().Now() - fresh_since_ < kFreshTime);
   return Blocks{.mapping = std::move(batch->mapping),
+                .tail = std::move(batch->tail),
                 .bytes = range,
                 .end = is_all ? EndLocked() : entries[behind->first_entry - 1].last_offset + 1,
                 .are_fresh = are_fresh};
@@ -158,7 +172,8 @@ Result<std::size_t> Segment::Load(const StoredBatch& batch, std::size_t* loaded_
     const auto behind =
         std::ranges::upper_bound(contents_.blocks, batch.index, {}, &Block::first_entry);
     block = *std::prev(behind);
-    end = std::min<std::size_t>(contents_.end, batch.mapping->size());
+    if (batch.tail != nullptr) return block.at + block.bytes + sst::kTrailerBytes;
+    end = std::min<std::size_t>(in_file_, batch.mapping->size());
     first_key = format::EncodeBatchKey(contents_.entries[block.first_entry].last_offset);
   }
   const std::size_t bytes = block.bytes + sst::kTrailerBytes;

@@ -27,6 +27,7 @@ Status OverwriteAt(const std::filesystem::path& path, off_t at, std::string_view
 Status Segment::RestoreBlock(Offset offset,
                              const std::function<Result<SharedBytes>(Offset)>& fetch) const {
   GNEISS_ASSIGN_OR_RETURN(auto stored, Find(offset));
+  if (stored->tail != nullptr) return Fail(Errc::kInvalidArgument, "the batch is in memory");
   Block block;
   {
     const MutexLock lock(mutex_);

@@ -117,6 +117,17 @@ Result<SegmentScan> ScanMapped(const FileMapping& mapping, const SegmentFile& fi
   return scan;
 }
 
+Result<Offset> ScanJournaledTail(std::string_view blocks, Offset end,
+                                 const std::function<Status(SegmentBlock)>& take) {
+  while (const std::optional<Block> block = BlockAt(blocks, Offset(0))) {
+    blocks.remove_prefix(block->bytes);
+    if (block->batches.front().base_offset != end) continue;
+    GNEISS_RETURN_IF_ERROR(take(block->batches));
+    end = block->batches.back().last_offset + 1;
+  }
+  return end;
+}
+
 bool IsCompleteSegment(const std::filesystem::path& path, const SegmentFile& file) {
   const auto mapping = FileMapping::OpenWhole(path);
   if (!mapping) return false;

@@ -39,6 +39,11 @@ Result<SegmentScan> ScanSegment(const std::filesystem::path& path, const Segment
 Result<SegmentScan> ScanMapped(const FileMapping& mapping, const SegmentFile& file,
                                const std::function<Status(SegmentBlock)>& block);
 
+// Goes on after a scan that has ended at `end`, with the blocks that the journal has for the
+// segment (ReadJournaledTails). Returns the new end.
+Result<Offset> ScanJournaledTail(std::string_view blocks, Offset end,
+                                 const std::function<Status(SegmentBlock)>& block);
+
 // Whether all data blocks of a segment that was fsynced and closed are readable, the last one too.
 // Those that its index covers are not read: a start keeps them in any case.
 bool IsCompleteSegment(const std::filesystem::path& path, const SegmentFile& file);

@@ -25,9 +25,11 @@ class SteadyRate {
   };
 
   // True: with this write, the current window has enough bytes, spread over enough time.
-  bool Add(std::size_t bytes, TimePoint now, const Terms& terms) {
+  // `idle_at`: when the process was last idle. That ends all segments, so a window begins after it.
+  bool Add(std::size_t bytes, TimePoint now, const Terms& terms, TimePoint idle_at = {}) {
     if (now < excluded_until_) return false;
-    if (ticks_ == 0 || now - began_ > kChecksPerWindow * terms.check_interval) {
+    if (std::exchange(idle_at_, idle_at) != idle_at || ticks_ == 0 ||
+        now - began_ > kChecksPerWindow * terms.check_interval) {
       began_ = tick_began_ = now;
       ticks_ = 1;
       bytes_ = 0;
@@ -60,6 +62,12 @@ class SteadyRate {
     if (ticks_ > 0 || is_steady()) Reset();
   }
 
+  // The journal takes a partition only if all of its batches are synced. Otherwise each fsync would
+  // be one of its own.
+  void NoteWrite(bool is_synced, TimePoint now, const Terms& terms) {
+    if (std::exchange(has_unsynced_, !is_synced) && is_synced) Exclude(now, terms);
+  }
+
   // An fsync that was asked for. A rare one, as before an upload, costs little.
   void NoteSync(TimePoint now, const Terms& terms) {
     const TimePoint window_end = now + (kChecksPerWindow * terms.check_interval);
@@ -79,6 +87,8 @@ class SteadyRate {
   static constexpr int kTicksPerCheck = 10, kTicksToBegin = 8, kTicksToStay = 3;
 
   TimePoint began_{}, tick_began_{}, excluded_until_{}, sync_is_rare_from_{}, high_until_{};
+  TimePoint idle_at_{};
+  bool has_unsynced_ = false;
   std::size_t bytes_ = 0, high_bytes_ = 0;
   int ticks_ = 0;  // of the window that have had a write
   std::atomic<int> checks_left_ = 0;

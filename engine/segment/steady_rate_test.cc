@@ -31,6 +31,13 @@ TEST_F(SteadyRateTest, ItBeginsAfterEightSecondsAndEndsAMinuteAfterTheLastWrite)
   EXPECT_LT(Write(0, 1, 600), 10);
 }
 
+TEST_F(SteadyRateTest, NotIfTheProcessIsIdleBetweenItsWrites) {
+  for (int second = 1; second < 600; second += 3) {
+    const TimePoint now{std::chrono::seconds(second)};
+    ASSERT_FALSE(rate_.Add(5000, now, kTerms, /*idle_at=*/now));
+  }
+}
+
 TEST_F(SteadyRateTest, BurstsAreNotSteady) { EXPECT_EQ(Write(1'000'000, 15, 600), 0); }
 
 TEST_F(SteadyRateTest, ARateThatIsTooLowToBeginIsEnoughToStay) {

@@ -51,7 +51,15 @@ TEST_F(SteadySegmentsTest, ASteadyPartitionGetsASegmentThatSurvivesACrash) {
   ExpectSequenceGoesOn(written_.back());
 }
 
-TEST_F(SteadySegmentsTest, NotIfItsWritesAreSynced) {
+TEST_F(SteadySegmentsTest, AlsoIfAllOfItsWritesAreSynced) {
+  SetFlushMessages(1);
+  Trickle(20);
+  EXPECT_EQ(Segments(), 1U);
+  LosePower();
+  EXPECT_EQ(ReadAll(), written_);
+}
+
+TEST_F(SteadySegmentsTest, NotIfOnlySomeOfThemAre) {
   SetFlushMessages(5);
   Trickle(20);
   EXPECT_EQ(Segments(), 0U);
@@ -75,14 +83,14 @@ TEST_F(SteadySegmentsTest, NotWithoutMemoryOrASeat) {
   Trickle(1);
   StoreBudget no_memory, no_seats;
   no_memory.steady_memory = 0;
-  no_seats.segmented_max = 2;
+  no_seats.segmented_max = 1;
   for (const StoreBudget& budget : {no_memory, no_seats}) {
     store().SetBudget(budget);
     Trickle(20);
     EXPECT_EQ(Segments(), 0U);
   }
   StoreBudget one_seat;
-  one_seat.segmented_max = 3;
+  one_seat.segmented_max = 2;
   store().SetBudget(one_seat);
   for (int round = 0; round < 2; ++round) {
     Trickle(20);

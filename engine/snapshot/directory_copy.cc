@@ -13,11 +13,12 @@
 #include <utility>
 
 #include "engine/files/foreign_changes.h"
+#include "engine/files/list_directory.h"
 #include "engine/files/store_directories.h"
 #include "engine/files/synced_sizes.h"
 #include "engine/format/format.h"
+#include "engine/segment/journal_file.h"
 #include "engine/segment/segment_directory.h"
-#include "engine/segment/segment_journal.h"
 #include "engine/snapshot/missing_stores.h"
 #include "engine/snapshot/staged_directory.h"
 
@@ -64,11 +65,29 @@ Status CopySegments(const fs::path& from, const fs::path& to, FileTransfer& tran
   for (fs::directory_iterator it(from, error), end; !error && it != end; it.increment(error)) {
     const std::string name = it->path().filename();
     const auto segment = SegmentFile::Parse(name);
-    if (!segment && !name.ends_with(kJournalExtension)) continue;
+    if (!segment && !name.ends_with(kStoreJournalExtension)) continue;
     GNEISS_RETURN_IF_ERROR(segment && segment->sealed ? transfer.Link(it->path(), to / name)
                                                       : transfer.Copy(it->path(), to / name));
   }
   if (error) return Fail(Errc::kStorage, "list " + from.string() + ": " + error.message());
+  return transfer.SyncDirectory(to);
+}
+
+// With the store journals in it.
+Status CopyJournal(const fs::path& from, const fs::path& to, FileTransfer& transfer) {
+  GNEISS_ASSIGN_OR_RETURN(const auto entries, EmptyIfMissing(ListDirectory(from)));
+  if (entries.empty()) return {};
+  std::error_code error;
+  fs::create_directory(to, error);
+  if (error) return FromSystem(error, "create " + to.string());
+  for (const fs::path& entry : entries) {
+    if (format::ParseStoreDirectory(entry.filename().string())) {
+      GNEISS_RETURN_IF_ERROR(CopyJournal(entry, to / entry.filename(), transfer));
+    } else if (entry.extension() == kJournalExtension ||
+               entry.extension() == kStoreJournalExtension) {
+      GNEISS_RETURN_IF_ERROR(transfer.Copy(entry, to / entry.filename()));
+    }
+  }
   return transfer.SyncDirectory(to);
 }
 
@@ -99,6 +118,7 @@ Status CopyDataDir(const fs::path& from, const fs::path& to, FileTransfer& trans
   for (const fs::path& store : stores) {
     GNEISS_RETURN_IF_ERROR(CopyDatabase(store, to / store.filename(), transfer));
   }
+  GNEISS_RETURN_IF_ERROR(CopyJournal(from / kJournalDirectory, to / kJournalDirectory, transfer));
   for (const char* const name : format::kDirectoryFiles) {
     if (!fs::exists(from / name, error)) continue;
     GNEISS_RETURN_IF_ERROR(transfer.Copy(from / name, to / name));

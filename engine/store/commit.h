@@ -85,7 +85,8 @@ struct Commit {
   bool sync = false;            // completes only after an fsync
   bool syncs_segments = false;  // with `sync` and no batch: also of the segments of `family`
   std::optional<TimePoint> sync_by{};  // an fsync is due by then, but nobody waits for it
-  // Runs once on the thread that writes, in the order of Enqueue. Must not block.
+  // Runs once, in the order of Enqueue: on the thread that writes, or for a batch on one that
+  // fsyncs. Must not block.
   std::move_only_function<void(const Status&)> done;
   // Takes the place of `done` for a producer's batch. A closure of this size would be allocated by
   // one thread and freed by another, for every batch.

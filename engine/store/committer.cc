@@ -13,7 +13,6 @@
 #include "engine/base/rocks_status.h"
 #include "engine/store/segment_indexer.h"
 #include "protocol/base/disk_wait.h"
-#include "protocol/base/process_limits.h"
 #include "protocol/base/thread_name.h"
 
 // One turn of the thread:
@@ -26,25 +25,32 @@
 //  3. BuildBatch gives each batch to the segment of its partition or to the memtables, and the
 //     facts to the state family. Of a fact that changes several times only the last value is
 //     written.
-//  4. WriteAll writes the segments first and RocksDB's log second: a segment can be cut back if
-//     the log fails, and the log cannot.
-//  5. Readers see the batches now, not before: what they have seen is never taken back.
-//  6. Complete answers in the order of the queue. After a failed write all that was admitted
-//     before it is refused, for it builds on offsets that are lost.
+//  4. WriteAndPublish writes the segments first and RocksDB's log second: a segment can be cut
+//     back if the log fails, and the log cannot.
+//  5. Readers see the batches now, not before: what they have seen is never taken back. Small
+//     synced batches are only in the tails of their segments, and are submitted to the journal.
+//  6. SyncGroup fsyncs RocksDB's log, and has the other segments fsynced at the same time.
+//  7. Finish answers in the order of the queue. A group whose fsyncs have not ended is left to the
+//     thread that ends the last. After a failed write all that was admitted before it is refused,
+//     for it builds on offsets that are lost.
 
 namespace gneiss::engine {
 namespace {
 
 // A group that somebody waits an fsync for may be larger: the fsync costs more than the copying.
+// Large batches are better off in several groups, of which one is copied while another is fsynced.
 constexpr std::size_t kSyncGroupFactor = 8;
+constexpr std::size_t kGroupReserveMax = 1024;
 // How often a full disk is looked at again.
 constexpr std::chrono::seconds kResumeInterval{1};
 // Shorter delays add up.
 constexpr std::chrono::microseconds kDelayMin{500};
 // Of the thread of a burst.
 constexpr int kHereGroupsMax = 4;
-// About a round trip to a client on the same machine.
-constexpr std::chrono::microseconds kPollMax{150};
+// Of the thread of a burst, for the journal.
+constexpr std::size_t kHereJournaledBytesMax = std::size_t{64} << 10;
+// The next group waits while so much waits for fsyncs.
+constexpr std::size_t kInFlightBytesMax = std::size_t{8} << 20;
 
 }  // namespace
 
@@ -151,7 +157,6 @@ void Committer::WakeUp() {
   for (int turn = 0; TakeGroupHere(turn); ++turn) {
     burst_timer_.Start(options_.clock->Now());
     WriteGroup(burst_group_);
-    burst_group_.clear();
     const TimePoint ended = options_.clock->Now();
     if (!burst_timer_.IsSlow(ended)) continue;
     MutexLock lock(mutex_);
@@ -180,17 +185,20 @@ bool Committer::TakeGroupHere(int turn) {
 }
 
 bool Committer::MayWriteHere() {
-  if (!options_.writes_for_others || health_ != Health::kWritable) return false;
+  if (health_ != Health::kWritable || in_flight_bytes_ > kInFlightBytesMax) return false;
   if (parks_ > 0 || stopping_ || sync_by_ || delay_ >= kDelayMin) return false;
   if (options_.memory != nullptr && options_.memory->over_budget()) return false;
   if (ProcessMemory::Own().IsShort()) return false;
   if (options_.disk != nullptr && options_.disk->low()) return false;
+  const std::size_t bytes = admitted_bytes_ - in_flight_bytes_;
+  const auto is_in_memory = [this](const Commit& one) { return segments_.IsForJournalAlone(one); };
+  if (bytes <= kHereJournaledBytesMax && std::ranges::all_of(queue_, is_in_memory)) return true;
   // RocksDB may have writers wait: for its MANIFEST, for a new log, for a flush.
   const auto is_quick = [this](const Commit& one) {
-    return !one.sync && !one.sync_by && segments_.IsForFileAlone(one);
+    return !one.sync && !one.sync_by && !one.is_proof && segments_.IsForFileAlone(one);
   };
-  return std::ranges::all_of(queue_, is_quick) &&
-         burst_limit_.Take(admitted_bytes_, options_.clock->Now()) && DiskWait::AdmitWrite();
+  return options_.writes_for_others && std::ranges::all_of(queue_, is_quick) &&
+         burst_limit_.Take(bytes, options_.clock->Now()) && DiskWait::AdmitWrite();
 }
 
 void Committer::WakeThread() {
@@ -218,6 +226,7 @@ void Committer::Unpark() {
 
 // REQUIRES: somebody has parked the committer.
 void Committer::Rest() {
+  Drain();
   resting_ = true;
   rested_.NotifyAll();
   while (parks_ > 0) work_.Wait(mutex_);
@@ -230,7 +239,9 @@ void Committer::Stop() {
     stopping_ = true;
     WakeThread();
   }
-  if (thread_.joinable()) thread_.join();
+  if (!thread_.joinable()) return;
+  thread_.join();
+  segments_.Stop();
 }
 
 Committer::Counters Committer::counters() const {
@@ -247,31 +258,13 @@ std::uint64_t Committer::NanosecondsSince(TimePoint since) const {
   return static_cast<std::uint64_t>((options_.clock->Now() - since).count());
 }
 
-// A lone writer that waits for each fsync sends its next batch at once. Waking this thread for it
-// would take a tenth of its round trip.
-void Committer::WriteAndPoll(std::vector<Commit>& group) {
-  static const bool may_poll = UsableCores() > 1;
-  if (group.size() != 1 || !group.front().sync || !may_poll) {
-    WriteGroup(group);
-    group.clear();
-    return;
-  }
-  const bool came_soon = Clock::System().Now() < lone_commit_ended_ + kPollMax;
-  WriteGroup(group);
-  group.clear();
-  lone_commit_ended_ = Clock::System().Now();
-  while (came_soon && backlog().commits == 0 &&
-         Clock::System().Now() < lone_commit_ended_ + kPollMax)
-    std::this_thread::yield();
-}
-
 void Committer::Run() {
   NameThisThread("committer");
   std::vector<Commit> group;
   while (true) {
     switch (WaitForTask(group)) {
       case Task::kCommit:
-        WriteAndPoll(group);
+        WriteGroup(group);
         if (delay_ >= kDelayMin && !IsAwaited()) std::this_thread::sleep_for(delay_);
         if (delay_ >= kDelayMin) delay_ = {};
         break;
@@ -297,6 +290,8 @@ Committer::Task Committer::WaitForTask(std::vector<Commit>& group) {
       rouse_ = true;
       work_.Wait(mutex_);
     }
+    while (in_flight_bytes_ > kInFlightBytesMax) landed_.Wait(mutex_);
+    if (stopping_) Drain();
     if (parks_ > 0) Rest();
     // Under steady load the queue is never empty: a due fsync comes first.
     if (sync_by_.has_value() && options_.clock->Now() >= *sync_by_) return Task::kSync;
@@ -344,6 +339,7 @@ void Committer::TakeGroup(std::vector<Commit>& group) {
   const std::size_t partitions_max = segments_.partitions_max();
   const bool may_be_too_many = queue_.size() > partitions_max;
   std::unordered_set<const Family*> partitions;
+  group.reserve(std::min(queue_.size(), kGroupReserveMax));
   while (!queue_.empty()) {
     Commit& next = queue_.front();
     const bool is_free = !next.joins_previous;  // to wait for the next group
@@ -352,7 +348,7 @@ void Committer::TakeGroup(std::vector<Commit>& group) {
     }
     if (is_free && partitions.size() > partitions_max) break;
     if (!group.empty() && next.admission.generation != group.front().admission.generation) break;
-    sync = sync || next.sync;
+    sync = sync || (next.sync && next.admission.bytes < kJournaledBytesMax);
     const std::size_t bytes_max = options_.group_bytes_max * (sync ? kSyncGroupFactor : 1);
     if (is_free && !group.empty() && bytes + next.admission.bytes > bytes_max) break;
     bytes += next.admission.bytes;
@@ -412,24 +408,31 @@ void Committer::WriteGroup(std::vector<Commit>& group) {
   SetAsideHeld(group);
   if (group.empty()) return;
   WaitForHeadroom(group);
-  if (Status refusal = RefusalOf(group.front().admission); !refusal) {
-    Complete(group, refusal);
-    return;
-  }
-  Complete(group, FromRocks(Write(group), "commit"));
+  is_applied_ = has_put_back_ = false;
+  if (const Status refusal = RefusalOf(group.front().admission); !refusal)
+    return Finish(group, refusal, std::nullopt);
+  const TimePoint began = options_.clock->Now();
+  const rocksdb::Status written = Write(group);
+  Finish(group, FromRocks(written, "commit"), began);
 }
 
-// An event loop that is stuck here is run by another thread, so no completion may run meanwhile.
 rocksdb::Status Committer::Write(std::vector<Commit>& group) {
-  const DiskWait wait;
   rocksdb::Status written;
-  const bool sync_log = BuildBatch(group, written);
+  bool sync_log = false;
+  {
+    // An event loop that is stuck here is run by another thread, so no completion may run
+    // meanwhile.
+    const DiskWait wait;
+    sync_log = BuildBatch(group, written);
+    if (options_.disk != nullptr && options_.disk->low()) recovery_.BeforeWrite();
+    GNEISS_FAULT_POINT("commit.before_write");
+    written = written.ok() ? WriteAndPublish() : UndoSegments(written);
+  }
   const bool sync = std::ranges::any_of(group, &Commit::sync);
-  if (options_.disk != nullptr && options_.disk->low()) recovery_.BeforeWrite();
-  GNEISS_FAULT_POINT("commit.before_write");
-  const TimePoint began = options_.clock->Now();
-  written = written.ok() ? WriteAll(sync_log) : UndoSegments(written);
-  const std::uint64_t write_ns = NanosecondsSince(began);
+  is_applied_ = written.ok();
+  if (is_applied_) {
+    written = SyncGroup(sync_log);
+  }
   GNEISS_FAULT_POINT("commit.before_answer");
   if (!written.ok()) Refuse(written);
   const std::size_t segment_bytes = segments_.TakeBytes();
@@ -439,7 +442,6 @@ rocksdb::Status Committer::Write(std::vector<Commit>& group) {
     MutexLock lock(mutex_);
     ++counters_.groups;
     counters_.commits += group.size();
-    counters_.write_ns += write_ns;
     if (sync && written.ok()) {
       ++counters_.syncs;
       if (sync_log && !segments_.has_due()) sync_by_.reset();
@@ -449,15 +451,115 @@ rocksdb::Status Committer::Write(std::vector<Commit>& group) {
 }
 
 // The segments first: what RocksDB's log has cannot be taken back.
-rocksdb::Status Committer::WriteAll(bool sync_log) {
+rocksdb::Status Committer::WriteAndPublish() {
   rocksdb::Status written = segments_.Write();
-  if (written.ok()) {
-    written = WriteToLog(sync_log);
+  if (written.ok() && !batch_.empty()) {
+    if (batch_.has_records()) memory_wait_.Wait([this] { return IsAwaited(); });
+    written = state_->db().Write(rocksdb::WriteOptions(), &batch_.writes());
     if (!written.ok()) rocks_is_sound_ = false;
   }
   if (!written.ok()) return UndoSegments(written);
-  segments_.Publish();
-  return segments_.Sync();
+  std::vector<Journal::Append> appends = segments_.Publish();
+  if (!appends.empty()) options_.segments.journal->Submit(std::move(appends), AddWait());
+  return written;
+}
+
+rocksdb::Status Committer::SyncGroup(bool sync_log) {
+  segments_.BeginSync([this] { return AddWait(); });
+  if (!sync_log) return rocksdb::Status::OK();
+  const rocksdb::Status synced = state_->db().SyncWAL();
+  if (synced.ok()) {
+    segments_.LogSynced();
+  } else {
+    rocks_is_sound_ = false;
+  }
+  return synced;
+}
+
+std::move_only_function<void(const Status&)> Committer::AddWait() {
+  const MutexLock lock(mutex_);
+  if (being_written_ == nullptr) being_written_ = &in_flight_.emplace_back();
+  ++being_written_->waits;
+  return [this, group = being_written_](const Status& status) { EndWait(*group, status); };
+}
+
+void Committer::EndWait(InFlight& group, const Status& status) {
+  if (!status) Refuse(ToRocks(status.error()));
+  {
+    const MutexLock lock(mutex_);
+    --group.waits;
+    if (group.synced) group.synced = status;
+  }
+  CompleteInFlight();
+}
+
+// In the order of the groups: all later ones build on one whose fsync has failed.
+Status Committer::TakeOutcome(InFlight& group) {
+  if (group.began) {
+    const TimePoint now = options_.clock->Now();
+    const auto busy = now - std::max(*group.began, std::exchange(last_landed_, now));
+    counters_.write_ns += static_cast<std::uint64_t>(busy.count());
+  }
+  if (synced_) synced_ = std::move(group.synced);
+  return group.written ? synced_ : std::move(group.written);
+}
+
+// Other completions than those of batches change what belongs to the writer, and the rest of an
+// atomic write must not overtake its beginning. So the committer's own thread waits for those.
+void Committer::Finish(std::vector<Commit>& group, const Status& status,
+                       std::optional<TimePoint> began) {
+  const auto is_batch = [](const Commit& one) { return one.batch && !one.late_facts && !one.cut; };
+  const bool may_leave = !has_put_back_ && std::ranges::all_of(group, is_batch);
+  std::optional<Status> outcome;
+  {
+    const MutexLock lock(mutex_);
+    InFlight& own = being_written_ != nullptr ? *being_written_ : in_flight_.emplace_back();
+    being_written_ = nullptr;
+    own.written = status;
+    own.began = began;
+    const auto is_due = [&] REQUIRES(mutex_) {
+      return own.waits == 1 && in_flight_.size() == 1 && !is_completing_;
+    };
+    while (!may_leave && !is_due()) landed_.Wait(mutex_);
+    if (is_due()) {
+      outcome = TakeOutcome(own);
+      in_flight_.pop_back();
+    } else {
+      for (const Commit& commit : group) own.bytes += commit.admission.bytes;
+      in_flight_bytes_ += own.bytes;
+      own.commits = std::exchange(group, {});
+      --own.waits;
+    }
+  }
+  if (outcome) {
+    Complete(group, *outcome, is_applied_);
+    group.clear();
+  } else {
+    CompleteInFlight();
+  }
+}
+
+void Committer::CompleteInFlight() {
+  for (bool has_turn = false;; has_turn = true) {
+    std::vector<Commit> commits;
+    Status outcome;
+    {
+      const MutexLock lock(mutex_);
+      if (is_completing_ && !has_turn) return;  // that thread looks for more
+      is_completing_ = !in_flight_.empty() && in_flight_.front().waits == 0;
+      landed_.NotifyAll();
+      if (!is_completing_) return;
+      commits = std::move(in_flight_.front().commits);
+      outcome = TakeOutcome(in_flight_.front());
+      in_flight_bytes_ -= in_flight_.front().bytes;
+      in_flight_.pop_front();
+    }
+    Complete(commits, outcome);
+  }
+}
+
+void Committer::Drain() {
+  while (!IsDrained()) landed_.Wait(mutex_);
 }
 
 // What stays in a file was never answered: the next start keeps it, and nothing may be written
@@ -466,20 +568,6 @@ rocksdb::Status Committer::UndoSegments(rocksdb::Status why) {
   const rocksdb::Status undone = segments_.Undo();
   if (!undone.ok()) return rocksdb::Status::IOError(undone.ToString());
   return why;
-}
-
-rocksdb::Status Committer::WriteToLog(bool sync) {
-  if (batch_.has_records()) memory_wait_.Wait([this] { return IsAwaited(); });
-  rocksdb::WriteOptions options;
-  options.sync = sync;
-  rocksdb::Status written;
-  if (!batch_.empty()) {
-    written = state_->db().Write(options, &batch_.writes());
-  } else if (sync) {
-    written = state_->db().SyncWAL();
-  }
-  if (sync && written.ok()) segments_.LogSynced();
-  return written;
 }
 
 // Somebody waits for the group to end.
@@ -495,7 +583,7 @@ bool Committer::BuildBatch(std::vector<Commit>& group, rocksdb::Status& status) 
   const TimePoint now = options_.clock->Now();
   std::vector<format::StateFact> segmented;
   bool sync = false, sync_log = false;
-  bool joins_synced_segment = false;  // which is fsynced only after the WAL
+  bool joins_synced_segment = false;  // which may reach the disk after the WAL
   for (std::size_t i = 0; i < group.size(); ++i) {
     Commit& commit = group[i];
     joins_synced_segment = joins_synced_segment && commit.joins_previous;
@@ -524,18 +612,25 @@ bool Committer::BuildBatch(std::vector<Commit>& group, rocksdb::Status& status) 
 void Committer::PutBack(std::vector<Commit>& group, std::size_t from) {
   const auto rest = group.begin() + static_cast<std::ptrdiff_t>(from);
   rest->joins_previous = rest->is_proof = false;
+  has_put_back_ = true;
   MutexLock lock(mutex_);
   queue_.insert(queue_.begin(), std::make_move_iterator(rest),
                 std::make_move_iterator(group.end()));
   group.erase(rest, group.end());
 }
 
-void Committer::Complete(std::vector<Commit>& group, const Status& status) {
+// Whoever gives late facts goes by whether they are stored, so the failed fsync of others is not
+// its failure.
+void Committer::Complete(std::vector<Commit>& group, const Status& status, bool is_applied) {
   const CommitBurst burst;  // an event loop is woken once for the whole group
   std::size_t bytes = 0;
   for (Commit& commit : group) {
     bytes += commit.admission.bytes;
-    commit.Complete(status);
+    if (is_applied && commit.late_facts && !commit.sync) {
+      commit.Complete({});
+    } else {
+      commit.Complete(status);
+    }
   }
   MutexLock lock(mutex_);
   admitted_bytes_ -= bytes;
@@ -567,6 +662,7 @@ void Committer::TryResume() {
   std::uint64_t generation = 0;
   {
     MutexLock lock(mutex_);
+    Drain();
     generation = generation_;
   }
   // Where a segment found the disk full RocksDB knows of no failure. There may be no room for
@@ -578,6 +674,11 @@ void Committer::TryResume() {
       if (!resumed.IsNoSpace()) Refuse(resumed);
       return;
     }
+  }
+  // What a failed group has published is about to be read back and served.
+  if (const rocksdb::Status synced = segments_.SyncFailed(); !synced.ok()) {
+    if (!MayPass(synced)) Refuse(synced);
+    return;
   }
   GNEISS_FAULT_POINT("commit.before_read_back");
   if (options_.on_resume) options_.on_resume();
@@ -591,6 +692,7 @@ bool Committer::GoOn(std::uint64_t generation) {
   MutexLock lock(mutex_);
   if (generation_ != generation) return false;
   health_ = Health::kWritable;
+  synced_ = {};
   failure_.clear();
   return true;
 }

@@ -63,7 +63,9 @@ struct CommitterOptions {
 // once RocksDB has resumed.
 // It writes on a thread of its own. What is little, and only for a segment, is written by the
 // thread whose CommitBurst ends: two threads that wake each other take longer than the write.
-// Threads: any; completions run on the one that writes.
+// It waits only for fsyncs of the WAL: the next group is written while the journal or the segments
+// of earlier ones are fsynced.
+// Threads: any; completions run on the one that writes, or on the one that has fsynced.
 class Committer final : private CommitBurst::Sleeper {
  public:
   Committer(std::shared_ptr<Family> state, CommitterOptions options);
@@ -112,7 +114,7 @@ class Committer final : private CommitBurst::Sleeper {
     std::uint64_t commits = 0;
     std::uint64_t groups = 0;
     std::uint64_t syncs = 0;
-    std::uint64_t write_ns = 0;  // in RocksDB's Write and SyncWAL
+    std::uint64_t write_ns = 0;  // in which a write or an fsync was under way
   };
   Counters counters() const EXCLUDES(mutex_);
   struct Backlog {
@@ -141,20 +143,28 @@ class Committer final : private CommitBurst::Sleeper {
   std::optional<Task> Sleep() REQUIRES(mutex_);
   void Rest() REQUIRES(mutex_);
   void TakeGroup(std::vector<Commit>& group) REQUIRES(mutex_);
-  void WriteGroup(std::vector<Commit>& group) EXCLUDES(mutex_);
-  void WriteAndPoll(std::vector<Commit>& group) EXCLUDES(mutex_);  // clears it
+  void WriteGroup(std::vector<Commit>& group) EXCLUDES(mutex_);  // clears it
   rocksdb::Status Write(std::vector<Commit>& group) EXCLUDES(mutex_);
   void SetAsideHeld(std::vector<Commit>& group) EXCLUDES(mutex_);
   // What of a group has to be fsynced besides segments.
   bool BuildBatch(std::vector<Commit>& group, rocksdb::Status& status) EXCLUDES(mutex_);
   void PutBack(std::vector<Commit>& group, std::size_t from) EXCLUDES(mutex_);
-  rocksdb::Status WriteAll(bool sync_log) EXCLUDES(mutex_);
-  rocksdb::Status WriteToLog(bool sync);
+  rocksdb::Status WriteAndPublish() EXCLUDES(mutex_);
+  rocksdb::Status SyncGroup(bool sync_log) EXCLUDES(mutex_);
+  struct InFlight;
+  // The group that is being written completes only after the result has been called.
+  std::move_only_function<void(const Status&)> AddWait() EXCLUDES(mutex_);
+  void EndWait(InFlight& group, const Status& status) EXCLUDES(mutex_);
+  void Finish(std::vector<Commit>& group, const Status& status, std::optional<TimePoint> began)
+      EXCLUDES(mutex_);
+  void CompleteInFlight() EXCLUDES(mutex_);
+  Status TakeOutcome(InFlight& group) REQUIRES(mutex_);
   bool IsAwaited() const EXCLUDES(mutex_);
   std::chrono::nanoseconds DelayFor(std::size_t segment_bytes) const;
   void WaitForHeadroom(const std::vector<Commit>& group) const EXCLUDES(mutex_);
   rocksdb::Status UndoSegments(rocksdb::Status why);
-  void Complete(std::vector<Commit>& group, const Status& status) EXCLUDES(mutex_);
+  void Complete(std::vector<Commit>& group, const Status& status, bool is_applied = false)
+      EXCLUDES(mutex_);
   void Refuse(const rocksdb::Status& status) EXCLUDES(mutex_);
   void TryResume() EXCLUDES(mutex_);
   bool GoOn(std::uint64_t generation) EXCLUDES(mutex_);
@@ -164,8 +174,10 @@ class Committer final : private CommitBurst::Sleeper {
   std::uint64_t NanosecondsSince(TimePoint since) const;
   void WakeThread() REQUIRES(mutex_);
   bool Finished() const REQUIRES(mutex_) {
-    return stopping_ && queue_.empty() && outstanding_ == 0 && aside_count_ == 0;
+    return stopping_ && queue_.empty() && outstanding_ == 0 && aside_count_ == 0 && IsDrained();
   }
+  bool IsDrained() const REQUIRES(mutex_) { return in_flight_.empty() && !is_completing_; }
+  void Drain() REQUIRES(mutex_);
 
   const std::shared_ptr<Family> state_;
   const CommitterOptions options_;
@@ -176,7 +188,8 @@ class Committer final : private CommitBurst::Sleeper {
   SegmentWrites segments_;            // of who writes
   MemoryWait memory_wait_;            // of who writes
   std::chrono::nanoseconds delay_{};  // that the written segments have earned
-  TimePoint lone_commit_ended_{};     // of the own thread
+  bool is_applied_ = false;           // of who writes: its group, whatever becomes of the fsyncs
+  bool has_put_back_ = false;         // of who writes: the rest of its group waits in the queue
   std::map<const Family*, std::deque<Commit>>
       aside_;  // of who writes: for partitions that are held
   std::atomic<bool> room_is_coming_ = false;
@@ -202,6 +215,21 @@ class Committer final : private CommitBurst::Sleeper {
   TimePoint resume_at_ GUARDED_BY(mutex_);   // the next attempt after a full disk
   bool written_ GUARDED_BY(mutex_) = false;  // something, since on_idle was called
   Counters counters_ GUARDED_BY(mutex_);
+  // Groups that are written, and wait for another thread's fsync or for a group that does.
+  struct InFlight {
+    std::vector<Commit> commits{};
+    std::size_t bytes = 0;
+    int waits = 1;  // with the writer
+    Status written{}, synced{};
+    std::optional<TimePoint> began{};  // nothing: it was refused
+  };
+  std::deque<InFlight> in_flight_ GUARDED_BY(mutex_);
+  InFlight* being_written_ GUARDED_BY(mutex_) = nullptr;  // the last of them
+  std::size_t in_flight_bytes_ GUARDED_BY(mutex_) = 0;
+  Status synced_ GUARDED_BY(mutex_);  // of all groups that have left in_flight_ since it resumed
+  TimePoint last_landed_ GUARDED_BY(mutex_){};
+  bool is_completing_ GUARDED_BY(mutex_) = false;  // a group of in_flight_
+  CondVar landed_;
   // Of writes by the thread of a burst.
   bool written_elsewhere_ GUARDED_BY(mutex_) = false;  // just now: the own thread must not write
   bool rouse_ GUARDED_BY(mutex_) = false;              // the own thread, after that

@@ -4,27 +4,22 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <future>
 #include <optional>
 #include <utility>
 
 #include "engine/base/fault_point.h"
-#include "engine/base/parallel.h"
 #include "engine/base/rocks_status.h"
-#include "engine/segment/segment_journal.h"
 #include "engine/store/committer.h"
 #include "engine/store/last_append.h"
-#include "protocol/base/process_memory.h"
 
 namespace gneiss::engine {
 namespace {
 
 // An fsync of its own is worth so much that is written once instead of twice.
 constexpr std::size_t kSyncedAloneBytes = std::size_t{64} << 10;
-// The same for what a partition has in a group, if the alternative is the journal.
-constexpr std::size_t kJournaledBytesMax = std::size_t{256} << 10;
-// With so much in the average segment of a group, concurrent fsyncs beat writing it twice.
-constexpr std::size_t kJournaledMeanMax = std::size_t{24} << 10;
-constexpr std::size_t kSyncThreads = 16;
+// A checkpoint costs a partition less than a flush of its memtable, and it is fsynced either way.
+constexpr std::size_t kSyncedSteadyFactor = 4;
 // Smaller synced batches are written twice either way, so segments pay off only at a higher rate.
 constexpr std::size_t kSyncedBusyFactor = 8;
 // A longer list of batches is not kept for the next group.
@@ -37,10 +32,7 @@ bool IsOfPartition(const format::StateFact& fact) {
 }  // namespace
 
 SegmentWrites::SegmentWrites(Options options)
-    : options_(std::move(options)),
-      busy_limit_(options_.busy_bytes),
-      syncers_("segment-sync",
-               {.threads_max = kSyncThreads - 1, .idle_max = std::chrono::seconds(2)}) {}
+    : options_(std::move(options)), busy_limit_(options_.busy_bytes) {}
 
 SegmentWrites::Share& SegmentWrites::ShareOf(const std::shared_ptr<Family>& family) {
   SegmentList& list = family->segments();
@@ -63,7 +55,7 @@ bool SegmentWrites::Take(Commit& commit, TimePoint now, std::vector<format::Stat
   if (!commit.batch) {
     if (commit.syncs_segments) {
       awaited_.push_back(family);
-      if (commit.facts.empty()) list.rate().NoteSync(now, options_.steady);
+      if (commit.facts.empty() && !list.is_durable()) list.rate().NoteSync(now, options_.steady);
     }
     if (!list.segmented()) return false;
     std::vector<format::StateFact>& written = ShareOf(family).written;
@@ -97,19 +89,19 @@ bool SegmentWrites::Take(Commit& commit, TimePoint now, std::vector<format::Stat
                            .max_timestamp = header->max_timestamp,
                            .header = batch.header.bytes(),
                            .records = batch.records.view()});
-  share.bytes += commit.admission.bytes;
+  share.bytes += share.batches.back().bytes();
   if (commit.sync && !std::exchange(share.is_awaited, true)) awaited_.push_back(family);
   if (commit.sync_by && std::ranges::find(due_, family) == due_.end()) due_.push_back(family);
   TakeFacts(commit, share);
   return true;
 }
 
-// Small synced batches are better off in the WAL, where all partitions share one fsync. So are
-// transactions, whose markers are written atomically only there.
+// Transactions are better off in the WAL, where their markers are written atomically. So are
+// batches under flush.ms, which share one fsync there.
 bool SegmentWrites::BecomesSteady(SegmentList& list, const Commit& commit, TimePoint now) const {
   if (options_.busy_bytes == 0) return false;
-  if (commit.sync || commit.sync_by || commit.batch->is_transactional())
-    list.rate().Exclude(now, options_.steady);
+  if (commit.sync_by || commit.batch->is_transactional()) list.rate().Exclude(now, options_.steady);
+  list.rate().NoteWrite(commit.sync, now, options_.steady);
   const SegmentDirectory& directory = *options_.directory;
   if (list.kept_back() || directory.kept_back()) return false;
   const std::size_t bytes = commit.admission.bytes;
@@ -120,7 +112,8 @@ bool SegmentWrites::BecomesSteady(SegmentList& list, const Commit& commit, TimeP
   if (has_high_rate) list.SetSteadySeat(std::nullopt);
   const bool needs_seat = !has_high_rate && !list.has_steady_seat();
   if (needs_seat && !directory.admits_steady()) return false;
-  if (!list.rate().Add(bytes, now, options_.steady)) return false;
+  const std::size_t weight = commit.sync ? kSyncedSteadyFactor : 1;
+  if (!list.rate().Add(weight * bytes, now, options_.steady, LastAppend::idle_at())) return false;
   if (needs_seat) list.SetSteadySeat(directory.TakeSteadySeat());
   return true;
 }
@@ -155,48 +148,39 @@ rocksdb::Status SegmentWrites::Open(const Share& share) {
   Result<std::shared_ptr<Segment>> segment =
       Segment::Create(options_.directory, share.family->id(), begin);
   if (!segment) return ToRocks(segment.error());
+  list.SetDurable(false);
   if (list.has_steady_seat()) (*segment)->AllocateSparingly();
   list.SetOpen(std::move(*segment));
   return rocksdb::Status::OK();
 }
 
 // A segment's first write gets its own fsync, so a replay never has to create a file.
-bool SegmentWrites::SuitsJournal(const Share& share) {
-  if (!share.is_awaited || share.bytes >= kJournaledBytesMax) return false;
-  const std::shared_ptr<Segment>& open = share.family->segments().open();
-  return open != nullptr && open->file_bytes() > 0 && open->is_durable();
-}
-
-bool SegmentWrites::UsesJournal() const {
-  std::size_t count = 0, bytes = 0;
-  for (const Share& share : shares_) {
-    if (!SuitsJournal(share)) continue;
-    ++count;
-    bytes += share.bytes;
-  }
-  return count >= options_.journal_segments_min && bytes < count * kJournaledMeanMax &&
-         !ProcessMemory::Own().IsShort();
+bool SegmentWrites::MayJournal(const SegmentList& list) const {
+  return list.open() != nullptr && list.is_durable() && options_.journal->is_usable();
 }
 
 rocksdb::Status SegmentWrites::Write() {
   GNEISS_FAULT_POINT("segment.before_write");
-  const bool uses_journal = !awaited_.empty() && UsesJournal();
-  for (const Share& share : shares_) {
+  for (Share& share : shares_) {
     if (share.batches.empty()) continue;
     if (rocksdb::Status opened = Open(share); !opened.ok()) return opened;
-    const std::shared_ptr<Segment>& open = share.family->segments().open();
-    rocksdb::IOStatus written = uses_journal && SuitsJournal(share)
-                                    ? options_.journal->Append(open, share.batches)
-                                    : open->Append(share.batches);
-    if (!written.ok()) return written;
+    SegmentList& list = share.family->segments();
+    const bool suits_journal = share.is_awaited && share.bytes < kJournaledBytesMax;
+    if (suits_journal) list.AwaitSync();  // a record must not be durable before what it continues
+    share.is_journaled = suits_journal && MayJournal(list);
+    if (share.is_journaled) continue;
+    list.SetDurable(false);
+    if (rocksdb::IOStatus written = list.open()->Append(share.batches); !written.ok())
+      return written;
   }
   GNEISS_FAULT_POINT("segment.before_log");
   return rocksdb::Status::OK();
 }
 
-void SegmentWrites::Publish() {
-  if (std::exchange(has_batch_, false)) LastAppend::Note();
-  if (shares_.empty()) return;
+std::vector<Journal::Append> SegmentWrites::Publish() {
+  if (std::exchange(has_batch_, false)) LastAppend::Note(options_.idle_time);
+  std::vector<Journal::Append> journaled;
+  if (shares_.empty()) return journaled;
   bool full = false;
   const SegmentDirectory::Limits busy = options_.directory->BusyLimits();
   const SegmentDirectory::Limits steady = options_.directory->SteadyLimits();
@@ -204,65 +188,95 @@ void SegmentWrites::Publish() {
     SegmentList& list = share.family->segments();
     list.ForgetFacts(share.written);
     if (share.batches.empty()) continue;
+    const std::shared_ptr<Segment>& open = list.open();
+    std::uint64_t position = 0;
+    if (share.is_journaled) {
+      journaled.reserve(shares_.size());
+      journaled.push_back({open, open->AppendToTail(share.batches, std::move(share.told))});
+      position = journaled.back().added.position;
+    } else {
+      position = open->file_bytes();
+      open->Publish(std::move(share.told));
+      if (options_.directory->crowded()) written_.push_back(share.family);
+    }
+    list.SetHasDescriptor(!share.is_journaled);
     share.batches.clear();
     if (share.batches.capacity() <= kSpareBatchesMax) {
       spare_batches_.push_back(std::move(share.batches));
     }
-    if (options_.directory->crowded()) written_.push_back(share.family);
-    list.SetHasDescriptor(true);
-    const SegmentDirectory::Limits& limits = list.has_steady_seat() ? steady : busy;
-    full = !list.Publish(std::move(share.told), limits) || full;
-    if (list.open() != nullptr && list.open()->fact_count() >= limits.facts) {
-      list.CloseOpen();
-      full = true;
-    }
+    full = !list.Published(position, list.has_steady_seat() ? steady : busy) || full;
     if (!share.began) continue;
     list.Began();
     options_.on_begin(share.family);
   }
   shares_.clear();
   if (full) options_.on_full();
+  return journaled;
 }
 
 // All segments of a partition: what was written before is older.
-rocksdb::Status SegmentWrites::SyncAll(const std::vector<std::shared_ptr<Family>>& families) {
-  if (families.empty()) return rocksdb::Status::OK();
+SegmentList::Segments SegmentWrites::UnsyncedOf(
+    const std::vector<std::shared_ptr<Family>>& families) {
   SegmentList::Segments unsynced;
   for (const auto& family : families) {
+    if (family->segments().is_durable()) continue;
     const auto segments = family->segments().segments();
     if (segments == nullptr) continue;
-    std::ranges::remove_copy_if(*segments, std::back_inserter(unsynced), &Segment::is_durable);
+    std::ranges::remove_copy_if(*segments, std::back_inserter(unsynced), &Segment::is_synced);
   }
-  // The disk gets all of it before anybody waits for the first.
-  if (unsynced.size() > 1) std::ranges::for_each(unsynced, &Segment::BeginSync);
-  // Concurrent fsyncs share flushes of the disk's cache. Stacks count against the memory limit.
-  constexpr std::size_t kHeadroomPerThread = std::size_t{256} << 20;
-  const std::size_t threads =
-      std::min(kSyncThreads, 1 + ProcessMemory::Own().Headroom() / kHeadroomPerThread);
-  std::vector<Status> synced(unsynced.size());
-  RunInParallel(syncers_, unsynced.size(), threads,
-                [&](std::size_t i) { synced[i] = unsynced[i]->Sync(); });
-  rocksdb::Status worst;
-  for (const Status& one : synced) {
-    if (!one && (worst.ok() || MayPass(worst))) worst = ToRocks(one.error());
-  }
-  return worst;
+  return unsynced;
 }
 
-rocksdb::Status SegmentWrites::Sync() {
-  if (!awaited_.empty()) bytes_ += options_.journal->Commit();
-  const rocksdb::Status synced = SyncAll(std::exchange(awaited_, {}));
+Status SegmentWrites::SyncAll(const SegmentList::Segments& segments) const {
+  if (segments.empty()) return {};
+  return options_.journal->RunSyncs(segments.size(),
+                                    [&](std::size_t i) { return segments[i]->Sync(); });
+}
+
+void SegmentWrites::BeginSync(const std::function<Synced()>& add_wait) {
+  SegmentList::Segments unsynced = UnsyncedOf(awaited_);
+  // The disk gets all of it while the syncer still waits for earlier groups.
+  std::ranges::for_each(unsynced, &Segment::BeginSync);
   for (const auto& family : std::exchange(written_, {})) {
     SegmentList& list = family->segments();
     if (list.open() != nullptr && list.open()->Rest()) list.SetHasDescriptor(false);
   }
-  return synced;
+  if (unsynced.empty()) {
+    for (const auto& family : awaited_) family->segments().SetDurable(true);
+    return awaited_.clear();
+  }
+  std::promise<bool> promise;
+  const std::shared_future<bool> is_synced = promise.get_future();
+  for (const auto& family : awaited_) family->segments().SetSyncing(is_synced);
+  awaited_.clear();
+  Worker::Task sync = [this, unsynced = std::move(unsynced), promise = std::move(promise),
+                       done = add_wait()] mutable {
+    const Status synced = SyncAll(unsynced);
+    if (!synced) options_.journal->NoteFailed(unsynced);
+    unsynced.clear();
+    promise.set_value(synced.has_value());
+    done(synced);
+  };
+  // NOLINTNEXTLINE(bugprone-use-after-move): a refused task is not moved from
+  if (!syncer_.Post(std::move(sync))) sync();
+}
+
+void SegmentWrites::Stop() {
+  syncer_.Stop();
+  if (options_.journal != nullptr) options_.journal->AwaitWriter();
+}
+
+rocksdb::Status SegmentWrites::SyncFailed() {
+  const Status synced = options_.journal != nullptr ? options_.journal->SyncFailed() : Status();
+  return synced ? rocksdb::IOStatus::OK() : ToRocks(synced.error());
 }
 
 rocksdb::Status SegmentWrites::SyncDue() {
-  const rocksdb::Status synced = SyncAll(due_);
-  if (synced.ok() || !MayPass(synced)) due_.clear();
-  return synced;
+  const SegmentList::Segments unsynced = UnsyncedOf(due_);
+  std::ranges::for_each(unsynced, &Segment::BeginSync);
+  const Status synced = SyncAll(unsynced);
+  if (synced || synced.error().code != Errc::kDiskFull) due_.clear();
+  return synced ? rocksdb::IOStatus::OK() : ToRocks(synced.error());
 }
 
 bool SegmentWrites::IsForFileAlone(const Commit& commit) const {
@@ -271,12 +285,16 @@ bool SegmentWrites::IsForFileAlone(const Commit& commit) const {
   return list.open() != nullptr && !list.held() && std::ranges::all_of(commit.facts, IsOfPartition);
 }
 
+bool SegmentWrites::IsForJournalAlone(const Commit& commit) const {
+  return commit.sync && !commit.is_proof && !needs_log_sync_ && IsForFileAlone(commit) &&
+         !commit.batch->is_transactional() && MayJournal(commit.batch->family->segments());
+}
+
 rocksdb::Status SegmentWrites::Undo() {
-  if (!awaited_.empty()) options_.journal->Discard();
   rocksdb::Status all_undone;
   for (const Share& share : shares_) {
     SegmentList& list = share.family->segments();
-    if (share.batches.empty()) continue;
+    if (share.batches.empty() || share.is_journaled) continue;
     if (const std::shared_ptr<Segment> open = list.open()) {
       const Status undone = open->Undo();
       list.SetHasDescriptor(false);

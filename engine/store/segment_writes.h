@@ -13,6 +13,7 @@
 #include "engine/database/database.h"
 #include "engine/format/format.h"
 #include "engine/segment/segment_directory.h"
+#include "engine/segment/segment_journal.h"
 #include "engine/store/busy_limit.h"
 #include "engine/store/memtable_memory.h"
 #include "protocol/base/clock.h"
@@ -21,11 +22,13 @@
 namespace gneiss::engine {
 
 struct Commit;
-class SegmentJournal;
 
-// SegmentWrites is what a group of commits writes into segments. All of it is written before the
-// rest of the group goes into RocksDB's log, and seen after that; if any of it fails, every file
-// ends again where it did before.
+// From this size on, what a group has for a partition is written once, and fsynced in its segment.
+inline constexpr std::size_t kJournaledBytesMax = std::size_t{128} << 10;
+
+// SegmentWrites is what a group of commits adds to segments. Small synced batches go to their
+// tails and to the journal. The others are written to the files before the rest of the group goes
+// into RocksDB's log; if any of that fails, every file ends again where it did before.
 // Threads: the committer's.
 class SegmentWrites {
  public:
@@ -36,9 +39,9 @@ class SegmentWrites {
     // The fuller it is, the sooner.
     std::shared_ptr<const MemtableMemory> memory = nullptr;
     std::function<void(const std::shared_ptr<Family>&)> on_begin = nullptr;  // one is segmented now
-    std::function<void()> on_full = nullptr;  // a segment wants to be taken over
-    SegmentJournal* journal = nullptr;        // set with `directory`
-    std::size_t journal_segments_min = 0;
+    std::function<void()> on_full = nullptr;               // a segment wants to be taken over
+    SegmentJournal* journal = nullptr;                     // set with `directory`
+    std::optional<std::chrono::milliseconds> idle_time{};  // as in SegmentOptions
   };
   explicit SegmentWrites(Options options);
 
@@ -50,9 +53,16 @@ class SegmentWrites {
   bool Take(Commit& commit, TimePoint now, std::vector<format::StateFact>& facts);
 
   rocksdb::Status Write();
-  // Readers may see it now. Then Sync fsyncs what somebody in the group waits for.
-  void Publish();
-  rocksdb::Status Sync();
+  // Readers may see it now. Returns what the journal has to make durable.
+  std::vector<Journal::Append> Publish();
+  // Has another thread fsync the other segments that somebody in the group waits for. If there are
+  // any, `add_wait` is called for the function that gets the result.
+  using Synced = std::move_only_function<void(const Status&)>;
+  void BeginSync(const std::function<Synced()>& add_wait);
+  // Returns when no other thread uses those functions, nor those given to the journal.
+  void Stop();
+  // Makes durable what was published before a failure.
+  rocksdb::Status SyncFailed();
   // OK: no file holds any of it.
   rocksdb::Status Undo();
 
@@ -73,6 +83,8 @@ class SegmentWrites {
   }
   // Whether the commit is written to a segment that is there, and to nothing else.
   bool IsForFileAlone(const Commit& commit) const;
+  // Whether it goes to a tail and the journal, which takes no system call.
+  bool IsForJournalAlone(const Commit& commit) const;
 
   // Written since the last call.
   std::size_t TakeBytes() { return std::exchange(bytes_, 0); }
@@ -87,13 +99,14 @@ class SegmentWrites {
     bool began = false;                      // the partition is segmented since this group
     std::size_t bytes = 0;
     bool is_awaited = false;  // a commit waits for an fsync
+    bool is_journaled = false;
   };
   Share& ShareOf(const std::shared_ptr<Family>& family);
   void TakeFacts(Commit& commit, Share& share);
   rocksdb::Status Open(const Share& share);
-  static bool SuitsJournal(const Share& share);
-  bool UsesJournal() const;
-  rocksdb::Status SyncAll(const std::vector<std::shared_ptr<Family>>& families);
+  bool MayJournal(const SegmentList& list) const;
+  static SegmentList::Segments UnsyncedOf(const std::vector<std::shared_ptr<Family>>& families);
+  Status SyncAll(const SegmentList::Segments& segments) const;
 
   bool BecomesSteady(SegmentList& list, const Commit& commit, TimePoint now) const;
   bool IsBusy(SegmentList& list, const Commit& commit, TimePoint now);
@@ -108,7 +121,7 @@ class SegmentWrites {
   std::size_t bytes_ = 0;
   bool needs_log_sync_ = false;
   bool has_batch_ = false;  // the group, for a segment or not
-  Worker syncers_;
+  Worker syncer_{"segment-sync", {.idle_max = std::chrono::seconds(10)}};
 };
 
 }  // namespace gneiss::engine

@@ -52,9 +52,20 @@ Result<std::shared_ptr<Store>> Store::Open(StoreOptions options) {
   std::filesystem::remove_all(options.path / kCloneDirectory, ignored);
   std::filesystem::remove_all(options.path / kCloneTemporary, ignored);
   std::filesystem::remove(options.path / kRefetchFile, ignored);
-  GNEISS_RETURN_IF_ERROR(ReplayJournal(options.path, *options.file_system));
   std::shared_ptr<Store> store(new Store(std::move(options)));
   const StoreOptions& opened = store->options_;
+  Store* const self = store.get();
+  GNEISS_ASSIGN_OR_RETURN(
+      store->journal_,
+      SegmentJournal::Open(
+          {.store = opened.path,
+           .file_system = opened.file_system,
+           .file_bytes = opened.segments.journal_file_bytes,
+           .is_low_on_space = [disk = opened.disk] { return disk != nullptr && disk->low(); },
+           .on_failure =
+               [self](const Error& error) {
+                 self->committer_->ReportFailure(rocksdb::Status::IOError(error.detail));
+               }}));
   rocksdb::DBOptions db_options = StoreDbOptions(opened.budget);
   db_options.listeners.push_back(store->counters_);
   if (opened.memory != nullptr) db_options.write_buffer_manager = opened.memory->counter();
@@ -74,7 +85,6 @@ Result<std::shared_ptr<Store>> Store::Open(StoreOptions options) {
   store->RemoveOptionsFiles();
   GNEISS_RETURN_IF_ERROR(store->Adopt(Database::TakeFamilies(store->database_)));
   GNEISS_RETURN_IF_ERROR(store->OpenSegments());
-  Store* const self = store.get();
   store->maker_ = std::make_unique<FamilyMaker>(
       store->database_, store->FamilyOptions(), opened.on_create,
       [self](const rocksdb::Status& status) { self->committer_->ReportFailure(status); });
@@ -99,7 +109,7 @@ Result<std::shared_ptr<Store>> Store::Open(StoreOptions options) {
                        .on_begin = [self](const auto& family) { self->sealer_->Add(family); },
                        .on_full = [self] { self->sealer_->Wake(); },
                        .journal = store->journal_.get(),
-                       .journal_segments_min = opened.segments.journal_segments_min}});
+                       .idle_time = opened.segments.idle_time}});
   if (store->segments_ != nullptr) {
     store->sealer_ =
         std::make_unique<SegmentSealer>(store->database_, store->segments_, *store->committer_,
@@ -114,15 +124,6 @@ Status Store::OpenSegments() {
   const std::filesystem::path path = options_.path / format::kSegmentsDirectory;
   if (options_.segments.busy_bytes == 0 && !std::filesystem::exists(path)) return {};
   GNEISS_ASSIGN_OR_RETURN(segments_, SegmentDirectory::Open(path, options_.file_system));
-  journal_ = std::make_shared<SegmentJournal>(
-      segments_,
-      SegmentJournal::Options{
-          .file_bytes = options_.segments.journal_file_bytes,
-          .is_low_on_space = [disk = options_.disk] { return disk != nullptr && disk->low(); },
-          .on_failure =
-              [this](const Error& error) {
-                committer_->ReportFailure(rocksdb::Status::IOError(error.detail));
-              }});
   SetSegmentBudget(options_.budget);
   segments_->SetUnindexedMax(options_.segments.unindexed_bytes_max);
   std::set<std::uint32_t> known;
@@ -250,6 +251,7 @@ void Store::SetMemtableRate(const StoreBudget& budget) {
 void Store::SetSegmentBudget(const StoreBudget& budget) {
   segments_->SetSeats(budget.segmented_max);
   segments_->SetSteadyMemory(budget.steady_memory);
+  segments_->SetTailMemory(budget.tail_memory, budget.all_tail_memory);
   segments_->SetOpenBytesMax(budget.open_segment_bytes);
   segments_->SetOpenFilesMax(budget.open_files_max / kSegmentedShare);
 }

@@ -89,6 +89,7 @@ class Store {
   void Stop();
   Status Sync(TimePoint deadline = TimePoint::max());
   void Release() EXCLUDES(mutex_);
+  ~Store();
 
   const std::filesystem::path& path() const { return options_.path; }
 
@@ -234,7 +235,7 @@ class Store {
       GUARDED_BY(mutex_);
 
   std::shared_ptr<SegmentDirectory> segments_;  // null: there are none
-  std::shared_ptr<SegmentJournal> journal_;     // with segments_
+  std::shared_ptr<SegmentJournal> journal_;
   std::unique_ptr<FamilyMaker> maker_;
   std::unique_ptr<Committer> committer_;
   std::unique_ptr<SegmentSealer> sealer_;  // with segments_

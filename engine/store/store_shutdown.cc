@@ -78,14 +78,13 @@ void Store::Stop() {
   worker_.Stop();
   if (sealer_ != nullptr) sealer_->Stop();
   if (committer_ != nullptr) committer_->Stop();
-  if (journal_ != nullptr) journal_->Stop();
   if (maker_ != nullptr) maker_->Stop();
 }
 
 Status Store::Sync(TimePoint deadline) {
   Status synced = committer_->health();
   if (synced) synced = SyncSegments(1);  // appends may have been queued until Stop
-  if (synced && journal_ != nullptr) synced = journal_->Checkpoint();
+  if (synced) synced = journal_->Checkpoint();
   if (synced) synced = FlushForRestart(deadline);
   // A shutdown that has lost records is not a clean one.
   GNEISS_RETURN_IF_ERROR(FindUnusableSegment());
@@ -153,10 +152,17 @@ Status Store::WriteOptionsFile() const {
   return ReplaceSmallFile(options_.path / kOptionsFile, text);
 }
 
+// The journal reports to the committer, and needs the segments, until the store has left it.
+Store::~Store() {
+  Stop();
+  journal_.reset();
+}
+
 void Store::Release() {
+  Stop();
+  journal_.reset();
   sealer_.reset();
   committer_.reset();
-  journal_.reset();
   maker_.reset();
   {
     MutexLock lock(mutex_);

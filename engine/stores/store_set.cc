@@ -45,6 +45,8 @@ namespace {
 constexpr std::size_t kMemtableBytesPerPartition = std::size_t{20} << 10;
 // What a memtable takes as soon as there is one record in it.
 constexpr std::size_t kMemtableBytesLeast = std::size_t{8} << 10;
+// No more than the reserve file, for a start on a full disk has to write the tails.
+constexpr std::size_t kTailMemoryMax = std::size_t{64} << 20;
 // A tenth of what a disk can do, all stores together.
 constexpr std::size_t kFlushedPerSecond = 100;
 constexpr std::chrono::seconds kFlushIntervalMax{100};
@@ -455,6 +457,8 @@ StoreBudget StoreSet::BudgetOf(std::size_t stores, std::size_t partitions) const
   budget.open_files_max =
       std::min(budget.open_files_max, std::max(kOpenFilesLeast, static_cast<int>(files / stores)));
   budget.steady_memory = spare / 8 / stores;
+  budget.all_tail_memory = std::min(spare / 32, kTailMemoryMax);
+  budget.tail_memory = budget.all_tail_memory / stores;
   budget.background_threads = options_.background_threads;
   return budget;
 }

@@ -9,12 +9,14 @@
 #include <utility>
 
 #include "engine/format/format.h"
-#include "engine/segment/segment_journal.h"
+#include "engine/segment/journal_file.h"
 
 namespace gneiss::engine::testing {
 namespace {
 
 rocksdb::IOStatus NoPower() { return rocksdb::IOStatus::IOError("the power is cut"); }
+
+constexpr std::size_t kSectorBytes = 512;
 
 using On = FaultFileSystem::On;
 
@@ -56,6 +58,17 @@ class FaultFile : public rocksdb::FSWritableFileOwnerWrapper {
     if (!allowed.ok()) return allowed;
     rocksdb::IOStatus status = target()->Append(data, options, debug);
     if (status.ok()) size_ += data.size();
+    return status;
+  }
+
+  using rocksdb::FSWritableFileOwnerWrapper::PositionedAppend;
+  rocksdb::IOStatus PositionedAppend(const rocksdb::Slice& data, std::uint64_t at,
+                                     const rocksdb::IOOptions& options,
+                                     rocksdb::IODebugContext* debug) override {
+    if (rocksdb::IOStatus allowed = fs_->CheckWrite(name_); !allowed.ok()) return allowed;
+    fs_->Overwrite(*state_, name_, at, data.size());
+    rocksdb::IOStatus status = target()->PositionedAppend(data, at, options, debug);
+    if (status.ok()) size_ = std::max<std::uint64_t>(size_, at + data.size());
     return status;
   }
 
@@ -141,9 +154,9 @@ void FaultFileSystem::FailSyncs(On files, rocksdb::IOStatus status) {
   FaultOn(sync_, files) = std::move(status);
 }
 
-void FaultFileSystem::BeforeWalSync(std::function<void()> hook) {
-  MutexLock lock(mutex_);
-  before_wal_sync_ = std::move(hook);
+void FaultFileSystem::BeforeSync(On files, std::function<void()> hook) {
+  const MutexLock lock(mutex_);
+  FaultOn(before_sync_, files) = std::move(hook);
 }
 
 void FaultFileSystem::CutPower() {
@@ -165,6 +178,12 @@ bool FaultFileSystem::HasPower() {
 void FaultFileSystem::DropUnsynced() {
   MutexLock lock(mutex_);
   for (const auto& [name, file] : files_) {
+    for (const auto& [at, sector] : file->overwritten) {
+      if (at >= file->synced || random_() % 2 == 0) continue;
+      std::fstream(name, std::ios::in | std::ios::out | std::ios::binary)
+              .seekp(static_cast<std::streamoff>(at))
+          << sector;
+    }
     if (std::filesystem::exists(name) && std::filesystem::file_size(name) > file->synced) {
       std::filesystem::resize_file(name, file->synced);
     }
@@ -218,8 +237,8 @@ rocksdb::IOStatus FaultFileSystem::CheckSync(const std::string& name) {
     MutexLock lock(mutex_);
     if (!HasPower()) return NoPower();
     const On kind = KindOf(name);
-    if (kind != On::kWal || !FaultOn(sync_, kind).ok()) return FaultOn(sync_, kind);
-    hook = before_wal_sync_;
+    if (!FaultOn(sync_, kind).ok()) return FaultOn(sync_, kind);
+    hook = FaultOn(before_sync_, kind);
   }
   if (hook) hook();
   return rocksdb::IOStatus::OK();
@@ -229,7 +248,20 @@ rocksdb::IOStatus FaultFileSystem::Synced(File& file, std::uint64_t size) {
   MutexLock lock(mutex_);
   if (power_cut_) return NoPower();
   file.synced = std::min(size, file.safe_max);
+  file.overwritten.clear();
   return rocksdb::IOStatus::OK();
+}
+
+void FaultFileSystem::Overwrite(File& file, const std::string& name, std::uint64_t at,
+                                std::size_t bytes) {
+  const MutexLock lock(mutex_);
+  std::ifstream in(name, std::ios::binary);
+  in.seekg(static_cast<std::streamoff>(at));
+  std::string sector(kSectorBytes, '\0');
+  for (const std::uint64_t end = at + bytes; at < end && in.read(sector.data(), kSectorBytes);
+       at += kSectorBytes) {
+    file.overwritten.try_emplace(at, sector);
+  }
 }
 
 void FaultFileSystem::SyncFailed(File& file) {
@@ -275,6 +307,17 @@ rocksdb::IOStatus FaultFileSystem::ReopenWritableFile(
   rocksdb::IOStatus allowed = CheckWrite("");
   if (!allowed.ok()) return allowed;
   return Wrap(target()->ReopenWritableFile(name, options, file, debug), name, file);
+}
+
+rocksdb::IOStatus FaultFileSystem::ReuseWritableFile(const std::string& name,
+                                                     const std::string& old_name,
+                                                     const rocksdb::FileOptions& options,
+                                                     std::unique_ptr<rocksdb::FSWritableFile>* file,
+                                                     rocksdb::IODebugContext* debug) {
+  if (rocksdb::IOStatus renamed = RenameFile(old_name, name, {}, debug); !renamed.ok())
+    return renamed;
+  ++journal_files_reused_;
+  return Wrap(target()->ReuseWritableFile(name, name, options, file, debug), name, file);
 }
 
 rocksdb::IOStatus FaultFileSystem::DeleteFile(const std::string& name,

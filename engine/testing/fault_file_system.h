@@ -11,6 +11,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <random>
 #include <string>
 #include <utility>
 #include <vector>
@@ -36,8 +37,10 @@ class FaultFileSystem : public rocksdb::FileSystemWrapper {
   void FailSyncs(On files, rocksdb::IOStatus status) EXCLUDES(mutex_);
   void FailWalWrites(rocksdb::IOStatus status) { FailWrites(On::kWal, std::move(status)); }
   void FailWalSyncs(rocksdb::IOStatus status) { FailSyncs(On::kWal, std::move(status)); }
-  // Runs before each fsync of the WAL; may block.
-  void BeforeWalSync(std::function<void()> hook) EXCLUDES(mutex_);
+  // Runs before each fsync of such a file; may block.
+  void BeforeSync(On files, std::function<void()> hook) EXCLUDES(mutex_);
+  void BeforeWalSync(std::function<void()> hook) { BeforeSync(On::kWal, std::move(hook)); }
+  int journal_files_reused() const { return journal_files_reused_; }
   int writes_refused() const { return writes_refused_; }
   std::uint64_t segment_writeback_bytes() const { return segment_writeback_bytes_; }
 
@@ -49,8 +52,8 @@ class FaultFileSystem : public rocksdb::FileSystemWrapper {
     MutexLock lock(mutex_);
     return power_cut_;
   }
-  // Cuts every file to what was fsynced before the power went, takes back names, and lets writes
-  // work again.
+  // Cuts every file to what was fsynced before the power went, takes back names and about half of
+  // the sectors that were overwritten since, and lets writes work again.
   // REQUIRES: no database is open on it.
   void DropUnsynced() EXCLUDES(mutex_);
 
@@ -60,6 +63,10 @@ class FaultFileSystem : public rocksdb::FileSystemWrapper {
   rocksdb::IOStatus ReopenWritableFile(const std::string& name, const rocksdb::FileOptions& options,
                                        std::unique_ptr<rocksdb::FSWritableFile>* file,
                                        rocksdb::IODebugContext* debug) override;
+  rocksdb::IOStatus ReuseWritableFile(const std::string& name, const std::string& old_name,
+                                      const rocksdb::FileOptions& options,
+                                      std::unique_ptr<rocksdb::FSWritableFile>* file,
+                                      rocksdb::IODebugContext* debug) override;
   rocksdb::IOStatus NewDirectory(const std::string& name, const rocksdb::IOOptions& options,
                                  std::unique_ptr<rocksdb::FSDirectory>* directory,
                                  rocksdb::IODebugContext* debug) override;
@@ -80,6 +87,7 @@ class FaultFileSystem : public rocksdb::FileSystemWrapper {
   struct File {
     std::uint64_t synced = 0;  // so many bytes are safe
     std::uint64_t safe_max = std::numeric_limits<std::uint64_t>::max();
+    std::map<std::uint64_t, std::string> overwritten{};  // sectors as they are on the disk
   };
   // A name that its directory does not hold for good yet.
   struct NewName {
@@ -93,12 +101,14 @@ class FaultFileSystem : public rocksdb::FileSystemWrapper {
   rocksdb::IOStatus CheckWrite(const std::string& name) EXCLUDES(mutex_);
   rocksdb::IOStatus CheckSync(const std::string& name) EXCLUDES(mutex_);
   rocksdb::IOStatus Synced(File& file, std::uint64_t size) EXCLUDES(mutex_);
+  void Overwrite(File& file, const std::string& name, std::uint64_t at, std::size_t bytes)
+      EXCLUDES(mutex_);
   void SyncFailed(File& file) EXCLUDES(mutex_);
   void CutTo(File& file, std::uint64_t size) EXCLUDES(mutex_);
   rocksdb::IOStatus Wrap(rocksdb::IOStatus opened, const std::string& name,
                          std::unique_ptr<rocksdb::FSWritableFile>* file) EXCLUDES(mutex_);
 
-  std::atomic<int> writes_refused_ = 0;
+  std::atomic<int> writes_refused_ = 0, journal_files_reused_ = 0;
   std::atomic<std::uint64_t> segment_writeback_bytes_ = 0;
   Mutex mutex_;
   bool HasPower() REQUIRES(mutex_);
@@ -106,7 +116,8 @@ class FaultFileSystem : public rocksdb::FileSystemWrapper {
   int operations_left_ GUARDED_BY(mutex_) = -1;                // negative: the power stays
   std::array<rocksdb::IOStatus, 5> write_ GUARDED_BY(mutex_);  // by On
   std::array<rocksdb::IOStatus, 5> sync_ GUARDED_BY(mutex_);
-  std::function<void()> before_wal_sync_ GUARDED_BY(mutex_);
+  std::array<std::function<void()>, 5> before_sync_ GUARDED_BY(mutex_);
+  std::minstd_rand random_ GUARDED_BY(mutex_);
   std::map<std::string, std::shared_ptr<File>> files_ GUARDED_BY(mutex_);  // by their names
   std::vector<NewName> new_names_ GUARDED_BY(mutex_);                      // oldest first
 };

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "engine/format/format.h"
+#include "engine/segment/journal_file.h"
 #include "engine/testing/fault_points.h"
 
 namespace gneiss::engine::testing {
@@ -13,6 +14,7 @@ namespace {
 
 std::string KindOf(const std::filesystem::path& path) {
   if (path.parent_path().filename() == format::kSegmentsDirectory) return "segment";
+  if (path.parent_path().filename() == kJournalDirectory) return "journal";
   const std::string name = path.filename();
   if (name.ends_with(".log")) return "wal";
   if (name.ends_with(".sst")) return "sst";
@@ -45,6 +47,20 @@ class KillingFile : public rocksdb::FSWritableFileOwnerWrapper {
     if (!status.ok()) return status;
     PassDisk(kind_, "torn");
     return target()->Append(rocksdb::Slice(data.data() + half, data.size() - half), options, debug);
+  }
+
+  using rocksdb::FSWritableFileOwnerWrapper::PositionedAppend;
+  rocksdb::IOStatus PositionedAppend(const rocksdb::Slice& data, std::uint64_t at,
+                                     const rocksdb::IOOptions& options,
+                                     rocksdb::IODebugContext* debug) override {
+    if (fs_->full_) return rocksdb::IOStatus::NoSpace("played");
+    PassDisk(kind_, "append");
+    const std::size_t half =
+        data.size() / 2 / GetRequiredBufferAlignment() * GetRequiredBufferAlignment();
+    rocksdb::IOStatus status = target()->PositionedAppend({data.data(), half}, at, options, debug);
+    if (!status.ok()) return status;
+    PassDisk(kind_, "torn");
+    return target()->PositionedAppend(data, at, options, debug);
   }
 
   // Not passed on: what the kernel has outlives a kill, and a busy disk would take its time.

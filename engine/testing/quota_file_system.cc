@@ -22,6 +22,15 @@ class QuotaFile : public rocksdb::FSWritableFileOwnerWrapper {
     return rocksdb::IOStatus::NoSpace("the quota is used up");
   }
 
+  // As on a file system that copies on write: overwriting takes space, too.
+  using rocksdb::FSWritableFileOwnerWrapper::PositionedAppend;
+  rocksdb::IOStatus PositionedAppend(const rocksdb::Slice& data, std::uint64_t at,
+                                     const rocksdb::IOOptions& options,
+                                     rocksdb::IODebugContext* debug) override {
+    if (data.size() > fs_->FreeBytes()) return rocksdb::IOStatus::NoSpace("the quota is used up");
+    return target()->PositionedAppend(data, at, options, debug);
+  }
+
  private:
   QuotaFileSystem* const fs_;
 };
