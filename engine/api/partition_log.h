@@ -36,6 +36,10 @@ struct LogOffsets {
   bool has_earlier_writes = false;
   // Rises when a truncation takes effect, and when the state is read back after a failed write.
   std::uint64_t reloads = 0;
+  Offset unsynced_end{0};  // of a leader's batches that are written and wait for their fsync
+
+  // Followers fetch up to here, so that their fsyncs and the leader's run at the same time.
+  Offset written_end() const { return log_end < unsynced_end ? unsynced_end : log_end; }
 };
 
 enum class Tiering : std::uint8_t {
@@ -199,6 +203,7 @@ struct ReadLimits {
   ReadTier tier = ReadTier::kAll;
   // A read may end early once its batches take about so much (BatchList::MemoryBytes).
   std::size_t memory_max = SIZE_MAX;
+  bool is_for_follower = false;  // it may go beyond the log end, up to LogOffsets::written_end
 };
 
 // A transaction that was aborted; read_committed consumers drop its records.

@@ -26,7 +26,8 @@
 //  4. Submit queues the commit under the mutex: the order of the offsets is that of the log. The
 //     first batch waits until the partition has a column family. One that nobody writes to never
 //     gets one.
-//  5. Committed raises the high watermark, wakes the consumers that wait for it, and answers the
+//  5. Written lets followers fetch the batch while it is fsynced.
+//  6. Committed raises the high watermark, wakes the consumers that wait for it, and answers the
 //     producer and its retries.
 //
 // After a failed write the state in memory is ahead, and Resume takes it from the store again.
@@ -129,7 +130,8 @@ CommittedBatch ReplicaLog::WillCommit(const records::ValidatedBatch& batch, Acks
                      .log_append_time = batch.log_append_time},
           .bytes = batch.size_in_bytes(),
           .max_timestamp = batch.header.max_timestamp,
-          .ack = AckConditionOf(acks)};
+          .ack = AckConditionOf(acks),
+          .is_replicated = replication_ == Replication::kReplicated};
 }
 
 AckCondition ReplicaLog::AckConditionOf(Acks acks) const {
@@ -281,6 +283,17 @@ void ReplicaLog::ScheduleSync(const records::BatchHeader& header, const AppendTe
   } else if (config_.flush_ms < std::numeric_limits<std::int32_t>::max()) {
     commit.sync_by = options_.clock->Now() + std::chrono::milliseconds(config_.flush_ms);
   }
+}
+
+// The high watermark still waits for Committed. If a power cut takes the batch, the broker
+// registers anew, and the partition gets another leader epoch before anything takes its offsets.
+void ReplicaLog::Written(const CommittedBatch& batch) {
+  const Offset end = batch.result.last_offset + 1;
+  {
+    const MutexLock lock(mutex_);
+    unsynced_end_ = end;
+  }
+  end_watchers_.Raise(end);
 }
 
 void ReplicaLog::Committed(const CommittedBatch& batch, const Status& status, AppendDone& done) {

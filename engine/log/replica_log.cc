@@ -35,6 +35,7 @@ void ReplicaLog::Restore(PartitionState stored) {
   // An epoch without records is in memory only, unless it was stored with a new log start offset.
   follows_ ? state_.ForgetEmptyEpochs() : state_.BeginEpoch(role_epoch_);
   log_end_ = state_.next_offset();
+  unsynced_end_ = Offset(0);
   ArrivalTimes& arrivals = state_.arrivals();
   if (arrivals.end() > log_end_) {  // other records will get these offsets
     arrivals.TruncateFrom(log_end_);
@@ -140,7 +141,8 @@ LogOffsets ReplicaLog::OffsetsLocked() const {
           .clean_end = state_.first_dirty(),
           .rewind_id = rewind_id_,
           .has_earlier_writes = HasEarlierAppends() || (follows_ && pending_cut_),
-          .reloads = reloads_};
+          .reloads = reloads_,
+          .unsynced_end = follows_ ? Offset(0) : unsynced_end_};
 }
 
 LeaderEpoch ReplicaLog::leader_epoch() const {
@@ -154,7 +156,7 @@ EpochEnd ReplicaLog::EndOffsetForEpoch(LeaderEpoch epoch) const {
   if (earlier && epoch > state_.epochs().latest() && epoch <= earlier->last) {
     return {LeaderEpoch(0), earlier->end};
   }
-  return state_.epochs().EndOf(epoch, log_end_);
+  return state_.epochs().EndOf(epoch, OffsetsLocked().written_end());
 }
 
 format::EarlierEpochs ReplicaLog::earlier_epochs() const {

@@ -185,8 +185,9 @@ class ReplicaLog : public PartitionLog,
   mutable Keys keys_ GUARDED_BY(mutex_);
 
   // A subclass only reads these.
-  Offset log_end_ GUARDED_BY(mutex_);        // behind the last committed batch
-  Offset synced_end_ GUARDED_BY(mutex_){0};  // behind the last one that has waited for an fsync
+  Offset log_end_ GUARDED_BY(mutex_);          // behind the last committed batch
+  Offset synced_end_ GUARDED_BY(mutex_){0};    // behind the last one that has waited for an fsync
+  Offset unsynced_end_ GUARDED_BY(mutex_){0};  // see LogOffsets
   Offset high_watermark_ GUARDED_BY(mutex_);
   Replication replication_ GUARDED_BY(mutex_);
   bool follows_ GUARDED_BY(mutex_) = false;
@@ -234,6 +235,7 @@ class ReplicaLog : public PartitionLog,
   void ForgetIdleProducers(TimestampMs now, StateFacts& facts) REQUIRES(mutex_);
   void ScheduleSync(const records::BatchHeader& header, const AppendTerms& terms, Commit& commit)
       REQUIRES(mutex_);
+  void Written(const CommittedBatch& batch) final EXCLUDES(mutex_);
   void Committed(const CommittedBatch& batch, const Status& status, AppendDone& done) final
       EXCLUDES(mutex_);
   // What is to be done for a commit that has ended, once the mutex is free.

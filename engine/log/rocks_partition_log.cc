@@ -252,6 +252,7 @@ Result<RocksPartitionLog::ReadBounds> RocksPartitionLog::BoundsForRead() const {
   return ReadBounds{.family = family_,
                     .log_start = state_.log_start(),
                     .log_end = log_end_,
+                    .written_end = std::max(log_end_, unsynced_end_),
                     .earlier = earlier.value_or(format::EarlierEpochs()),
                     .truncations = CompletedTruncations(),
                     .tier = state_.tier(),
@@ -266,14 +267,15 @@ std::optional<std::uint64_t> RocksPartitionLog::CompletedTruncations() const {
 Result<ReadView> RocksPartitionLog::Read(Offset from, const ReadLimits& limits) const {
   GNEISS_ASSIGN_OR_RETURN(const ReadBounds bounds, BoundsForRead());
   if (bounds.IsRemote(from)) return ReadRemote(bounds, from, limits);
-  if (from < bounds.log_start || from > bounds.log_end) {
+  const Offset end = limits.is_for_follower ? bounds.written_end : bounds.log_end;
+  if (from < bounds.log_start || from > end) {
     return Fail(Errc::kOutOfRange, options_.tp.ToString() +
                                        " offset=" + std::to_string(from.value()) +
                                        " log_start=" + std::to_string(bounds.log_start.value()) +
                                        " log_end=" + std::to_string(bounds.log_end.value()));
   }
   ReadLimits bounded = limits;
-  bounded.upper_bound = std::min(limits.upper_bound, bounds.log_end);
+  bounded.upper_bound = std::min(limits.upper_bound, end);
   if (bounds.family == nullptr || from >= bounded.upper_bound) return ReadView{};
   Result<ReadView> local = ReadStored(bounds, from, bounded);
   // Files that local retention has dropped meanwhile would look like a gap.

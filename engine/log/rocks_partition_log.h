@@ -206,6 +206,7 @@ class RocksPartitionLog final : public ReplicaLog, public Recoverable {
     std::shared_ptr<const Family> family;
     Offset log_start;
     Offset log_end;
+    Offset written_end = log_end;
     format::EarlierEpochs earlier{};
     // How often the log was truncated. Nothing while SSTs may still hold truncated batches.
     std::optional<std::uint64_t> truncations{};

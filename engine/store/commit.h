@@ -42,11 +42,14 @@ struct CommittedBatch {
   TimestampMs max_timestamp = kNoTimestamp;
   AckCondition ack{};
   bool is_synced = false;  // and so are all batches before it
+  bool is_replicated = false;
 };
 
 // The partition of an append, as the committer sees it. Threads: as Commit::done.
 class AppendListener {
  public:
+  // A replicated batch can be read, and stays whatever becomes of the fsync that it waits for.
+  virtual void Written(const CommittedBatch& batch) = 0;
   virtual void Committed(const CommittedBatch& batch, const Status& status, AppendDone& done) = 0;
 
  protected:
@@ -97,6 +100,9 @@ struct Commit {
   };
   std::optional<Append> append{};
 
+  void NoteWritten() const {
+    if (append && sync && append->batch.is_replicated) append->listener->Written(append->batch);
+  }
   void Complete(const Status& status) {
     append ? append->listener->Committed(append->batch, status, append->done) : done(status);
   }

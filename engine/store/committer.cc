@@ -431,6 +431,10 @@ rocksdb::Status Committer::Write(std::vector<Commit>& group) {
   const bool sync = std::ranges::any_of(group, &Commit::sync);
   is_applied_ = written.ok();
   if (is_applied_) {
+    if (sync) {
+      const CommitBurst burst;
+      std::ranges::for_each(group, &Commit::NoteWritten);
+    }
     written = SyncGroup(sync_log);
   }
   GNEISS_FAULT_POINT("commit.before_answer");

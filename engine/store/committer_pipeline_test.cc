@@ -98,6 +98,29 @@ TEST_F(CommitterPipelineTest, TheWalIsFsyncedAtTheSameTime) {
   EXPECT_TRUE(answer.get());
 }
 
+TEST_F(CommitterPipelineTest, AFollowerGetsABatchBeforeItsFsyncEndsAndNobodyElseDoes) {
+  const LeaderEpoch epoch = log_->leader_epoch() + 1;
+  ASSERT_TRUE(log_->BecomeLeader(epoch, Replication::kReplicated));
+  Write(1);
+  std::binary_semaphore woken(0);
+  ASSERT_NE(log_->WatchLogEnd(Offset(2), [&] { woken.release(); }), 0U);
+  const auto held = HoldNextSync();
+  Answer answer = Start("early");
+  woken.acquire();
+  EXPECT_EQ(log_->offsets().written_end(), Offset(3));
+  ReadLimits limits{.bytes_max = 1000, .upper_bound = Offset(3)};
+  EXPECT_TRUE(Read(Offset(2), limits)->batches.empty());
+  limits.is_for_follower = true;
+  EXPECT_EQ(testing::ValuesOf(*Read(Offset(2), limits)), testing::Values{"early"});
+  EXPECT_EQ(log_->EndOffsetForEpoch(epoch).end_offset, Offset(3));
+  log_->ReplicatedTo(epoch, Offset(3));
+  EXPECT_EQ(log_->offsets().high_watermark, Offset(2));
+  EXPECT_FALSE(IsReady(answer));
+  held->may_end.release();
+  EXPECT_TRUE(answer.get());
+  EXPECT_EQ(log_->offsets().high_watermark, Offset(3));
+}
+
 // The sealer would go on writing segments that the next start drops.
 TEST_F(CommitterPipelineTest, LateFactsThatAreStoredDoNotFailWithAnEarlierGroup) {
   const auto held = HoldNextSync();

@@ -71,6 +71,8 @@ bool IsTimestampKnown(std::int64_t timestamp, std::int16_t version) {
 
 // What the asker may see of a log.
 Offset UpperBound(const ListOffsetsRequest& request, const engine::LogOffsets& offsets) {
+  // A follower truncates to this, and may have counted for batches that are not fsynced here yet.
+  if (request.replica_id >= 0) return offsets.written_end();
   if (request.replica_id != kConsumer) return offsets.log_end;
   return request.isolation_level == kReadCommitted ? offsets.last_stable : offsets.high_watermark;
 }

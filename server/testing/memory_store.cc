@@ -53,11 +53,39 @@ bool MemoryStore::Refuses(const engine::Commit& commit) const {
 }
 
 bool MemoryStore::Write() {
+  bool is_written = false, syncs = false;
+  {
+    const MutexLock lock(mutex_);
+    if (queue_.empty() || Refuses(queue_.front())) return false;
+    is_written = written_ > 0;
+    syncs = queue_.front().sync;
+  }
+  if (!is_written) WriteNext();
+  return syncs;
+}
+
+bool MemoryStore::CanWriteAhead() const {
+  return written_ > 0 && written_ < queue_.size() && queue_[written_ - 1].batch &&
+         queue_[written_].batch && !Refuses(queue_[written_]);
+}
+
+bool MemoryStore::can_write_ahead() const {
   const MutexLock lock(mutex_);
-  if (queue_.empty() || Refuses(queue_.front())) return false;
-  if (!std::exchange(is_oldest_written_, true))
-    Replay(wal_.emplace_back(TakeChange(queue_.front())));
-  return queue_.front().sync;
+  return CanWriteAhead();
+}
+
+void MemoryStore::WriteAhead() {
+  if (can_write_ahead()) WriteNext();
+}
+
+void MemoryStore::WriteNext() {
+  engine::Commit* commit = nullptr;  // stays in place until it is completed
+  {
+    const MutexLock lock(mutex_);
+    commit = &queue_[written_++];
+    Replay(wal_.emplace_back(TakeChange(*commit)));
+  }
+  commit->NoteWritten();
 }
 
 void MemoryStore::Complete() {
@@ -68,7 +96,7 @@ void MemoryStore::Complete() {
     const MutexLock lock(mutex_);
     commit = std::move(queue_.at(0));
     queue_.pop_front();
-    is_oldest_written_ = false;
+    if (written_ > 0) --written_;
     if (Refuses(commit)) status = gneiss::Fail(Errc::kDiskFull, "disk full");
   }
   commit.Complete(status);
@@ -119,7 +147,8 @@ std::size_t MemoryStore::unsynced_changes() const {
 void MemoryStore::Crash(std::size_t lost_changes) {
   const MutexLock lock(mutex_);
   queue_.clear();
-  is_oldest_written_ = is_full_ = false;
+  written_ = 0;
+  is_full_ = false;
   if (lost_changes == 0) return;
   wal_.resize(wal_.size() - lost_changes);
   batches_.clear();

@@ -44,6 +44,9 @@ class MemoryStore {
   bool has_commits() const;
   // Puts it into the page cache, unless it is there or refused. Whether it waits for an fsync.
   bool Write();
+  // As the committer does while the journal is fsynced: writes the next batch behind earlier ones.
+  bool can_write_ahead() const;
+  void WriteAhead();
   void Complete();  // after Write and that fsync
   // The disk is full. What is queued fails, even if it is written; so does all else until Resume.
   void Fail();
@@ -66,11 +69,13 @@ class MemoryStore {
 
  private:
   bool Refuses(const engine::Commit& commit) const REQUIRES(mutex_);
+  bool CanWriteAhead() const REQUIRES(mutex_);
+  void WriteNext() EXCLUDES(mutex_);
   void Replay(const Change& change) REQUIRES(mutex_);
 
   mutable Mutex mutex_;
   std::deque<engine::Commit> queue_ GUARDED_BY(mutex_);
-  bool is_oldest_written_ GUARDED_BY(mutex_) = false;
+  std::size_t written_ GUARDED_BY(mutex_) = 0;  // of queue_
   bool is_full_ GUARDED_BY(mutex_) = false;
   std::uint64_t generation_ GUARDED_BY(mutex_) = 0;
 

@@ -83,9 +83,9 @@ Result<engine::ReadView> SteppedLog::Read(Offset from, const engine::ReadLimits&
   Offset end;
   {
     const MutexLock lock(mutex_);
-    if (from < state_.log_start() || from > log_end_)
-      return Fail(Errc::kOutOfRange, "out of range");
-    end = std::min(limits.upper_bound, log_end_);
+    end = limits.is_for_follower ? std::max(log_end_, unsynced_end_) : log_end_;
+    if (from < state_.log_start() || from > end) return Fail(Errc::kOutOfRange, "out of range");
+    end = std::min(limits.upper_bound, end);
   }
   GNEISS_RETURN_IF_ERROR(read_hook_(from));
   engine::ReadView view;

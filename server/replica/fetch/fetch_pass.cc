@@ -218,6 +218,7 @@ FetchPass::Outcome FetchPass::ReadForFollower(const FetchItem& item,
 
 engine::LogOffsets FetchPass::OffsetsOf(const FetchItem& item) const {
   engine::LogOffsets offsets = item.partition->log->offsets();
+  if (limits_.follower >= BrokerId(0)) offsets.log_end = offsets.written_end();
   if (!stable_.empty()) {
     const Offset stable = stable_[static_cast<std::size_t>(&item - items_.data())];
     // The log start may have passed it meanwhile.
@@ -285,7 +286,8 @@ ColdRead FetchPass::PlanRead(const FetchItem& item, const engine::LogOffsets& of
           .from = item.target->fetch_offset,
           .limits = {.bytes_max = wanted,
                      .upper_bound = UpperBound(offsets),
-                     .at_least_one_batch = bytes_ == 0},
+                     .at_least_one_batch = bytes_ == 0,
+                     .is_for_follower = limits_.follower >= BrokerId(0)},
           .before = offsets};
 }
 

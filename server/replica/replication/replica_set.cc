@@ -50,7 +50,7 @@ void ReplicaSet::Resign() {
 }
 
 ErrorCode ReplicaSet::OnFetch(const Fetcher& who, const Position& at, TimePoint now) {
-  const Offset log_end = options_.log->offsets().log_end;
+  const Offset log_end = options_.log->offsets().written_end();
   const MutexLock lock(mutex_);
   if (closed_) return ErrorCode::kFencedLeaderEpoch;
   const ErrorCode error = state_.OnFetch(who, at, log_end, now);
@@ -66,7 +66,7 @@ ErrorCode ReplicaSet::OnFetch(const Fetcher& who, const Position& at, TimePoint 
 }
 
 void ReplicaSet::MaybeShrinkIsr(TimePoint now) {
-  const Offset log_end = options_.log->offsets().log_end;
+  const Offset log_end = options_.log->offsets().written_end();
   const MutexLock lock(mutex_);
   state_.MaybeShrinkIsr(log_end, now);
   if (const IsrProposal* proposal = state_.proposal();
@@ -91,7 +91,7 @@ bool ReplicaSet::Fetches(BrokerId id, TimePoint now) const {
 }
 
 bool ReplicaSet::OnIdleFetch(BrokerId id, TimePoint now) {
-  const Offset log_end = options_.log->offsets().log_end;
+  const Offset log_end = options_.log->offsets().written_end();
   const MutexLock lock(mutex_);
   state_.OnIdleFetch(id, log_end, now);
   return !closed_ && state_.IsInSync(id);

@@ -17,7 +17,7 @@ void Disk::Open() {
                                             .clock = &world_.time};
   log_ = std::make_shared<testing::SteppedLog>(options, config, store_);
   log_->SetReadHook(std::bind_front(&Disk::Read, this));
-  is_writing_ = is_truncating_ = false;
+  is_writing_ = is_writing_ahead_ = is_truncating_ = false;
   if (unreadable_from_) DamageAt(*unreadable_from_);
 }
 
@@ -76,6 +76,13 @@ void Disk::Wake() {
   if (!is_writing_ && (store_->has_commits() || !store_->is_writable())) {
     is_writing_ = true;
     Schedule(store_->has_commits() ? world_.odds.write : 1, [this] { Write(); });
+  }
+  if (!is_writing_ahead_ && store_->can_write_ahead()) {
+    is_writing_ahead_ = true;
+    Schedule(world_.odds.write, [this] {
+      is_writing_ahead_ = false;
+      store_->WriteAhead();
+    });
   }
   if (!is_truncating_ && log_->has_truncation_step()) {
     is_truncating_ = true;

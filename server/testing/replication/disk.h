@@ -51,6 +51,7 @@ class Disk {
   engine::LogOffsets saved_{};
   TimePoint stalled_until_{};
   std::optional<Offset> unreadable_from_;
+  bool is_writing_ahead_ = false;
   bool is_writing_ = false, is_completing_ = false, is_truncating_ = false, is_reading_ = false;
 };
 

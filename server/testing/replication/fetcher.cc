@@ -154,7 +154,7 @@ void Fetcher::Park(const Request& request) {
   const auto time_out = [this, &leader, request, is_over, watch] {
     if (*is_over) return;
     leader.log().Unwatch(watch);
-    if (leader.log().offsets().log_end > request.position.offset)
+    if (leader.log().offsets().written_end() > request.position.offset)
       world_.oracle.Blame("a parked fetch is not woken");
     ServeFetch(request, false);
   };
