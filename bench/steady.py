@@ -5,7 +5,7 @@
     bench/steady.py single [--partitions 300] [--mb_per_s 5] [--skew 3] [--producers 50]
     bench/steady.py backlog
     bench/steady.py retention --seconds 3600
-    bench/steady.py replicated [--idle_partitions 3000]
+    bench/steady.py replicated [--idle_partitions 3000] [--fsync_delay_ms 2]
 
 single: one broker gets batches of one record from raw_load, and is then killed and restarted.
 backlog: after that load, one consumer reads it all from disk while the producers go on.
@@ -20,15 +20,18 @@ import argparse
 import contextlib
 import json
 import os
+import pathlib
 import resource
 import subprocess
 import sys
+import tempfile
 import time
 
 import brokers
 import machine
 from brokers import ROOT, Broker, Command, Figures, PeakMemory, proc_value
 from combined_nodes import CombinedNodes
+from harness.disks import Disk
 
 TOPIC, IDLE_TOPIC, WARM_UP_TOPIC = "steady", "idle", "warm-up"
 RECORD_BYTES = 1000
@@ -194,12 +197,19 @@ def main() -> None:
     parser.add_argument("--retention_seconds", type=int, default=600, help="the load that is kept")
     parser.add_argument("--idle_partitions", type=int, default=0, help="replicated: also consumed")
     parser.add_argument("--memory_mb", type=int, help="Gneiss's limit, as with ulimit -m")
+    parser.add_argument("--fsync_delay_ms", type=float, help="added to each fsync")
     flags = parser.parse_args()
     os.environ.setdefault("COMPAT_WORK_DIR", flags.work_dir)
     if flags.memory_mb:
         resource.setrlimit(resource.RLIMIT_RSS, (flags.memory_mb << 20,) * 2)
     what = f"{flags.mb_per_s:g} MB/s over {flags.partitions} partitions for {flags.seconds} s"
-    brokers.print_spreads(brokers.run_in_turn(flags, rows[flags.row], f"{flags.row}: {what}"))
+    with tempfile.TemporaryDirectory() as folder:
+        if flags.fsync_delay_ms:
+            os.environ.setdefault("COMPAT_BUILD_DIR", str(ROOT / "build"))
+            os.environ.update(Disk(pathlib.Path(folder)).environment)
+            os.environ["COMPAT_FSYNC_DELAY_US"] = str(round(flags.fsync_delay_ms * 1000))
+            what += f", with {flags.fsync_delay_ms:g} ms more for each fsync"
+        brokers.print_spreads(brokers.run_in_turn(flags, rows[flags.row], f"{flags.row}: {what}"))
 
 
 if __name__ == "__main__":

@@ -312,6 +312,9 @@ ROWS: dict[str, Row] = {
             ("list_offsets", "ListOffsets", 200),
         )
     },
+    "fsync-large": SyncedProduce(
+        "fsync 256 KB batches, 6 partitions", 6, LARGE, units=(MB_PER_S, CPU, P99)
+    ),
     "fsync-medium": SyncedProduce(
         "fsync 6 batches of 16 KB a request, 24 partitions", 24, MEDIUM, units=(MB_PER_S, CPU, P99)
     ),
@@ -326,6 +329,12 @@ ROWS: dict[str, Row] = {
         24,
         {"record_bytes": 200, "connections": 200},
         units=(REQUESTS_PER_S, CPU),
+    ),
+    "fsync-serial": SyncedProduce(
+        "fsync one 200 B record a request, one connection",
+        1,
+        {"record_bytes": 200},
+        units=(REQUESTS_PER_S, CPU, P99),
     ),
     "tail": Tail(
         "50 readers at the tail, 100 batches of 16 KB a second",

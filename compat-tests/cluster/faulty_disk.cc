@@ -147,6 +147,9 @@ int SyncAndNote(int fd, int (*sync)(int)) {
   const off_t size = SizeOnDisk(fd);
   if (CurrentState() != DiskState::kFull && Refuses(fd, 0, DiskState::kFsyncsHung)) return -1;
   const int result = sync(fd);
+  // For benchmarks: a disk on the network.
+  static const char* const delay_us = std::getenv("COMPAT_FSYNC_DELAY_US");
+  if (delay_us != nullptr) ::usleep(static_cast<useconds_t>(std::strtoul(delay_us, nullptr, 10)));
   if (result == 0 && size > SyncedSize(fd)) SetSyncedSize(fd, size);
   return result;
 }
