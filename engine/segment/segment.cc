@@ -152,7 +152,8 @@ rocksdb::IOStatus Segment::Append(std::span<const Batch> batches) {
   const auto write = [&](std::string_view text) REQUIRES(write_mutex_) {
     if (status.ok() && !text.empty()) status = AppendToFile(text, written_);
   };
-  EncodeBlocks(batches, [&](std::string_view piece) REQUIRES(write_mutex_) {
+  // The analysis cannot tell that EncodeBlocks calls it under the mutex.
+  EncodeBlocks(batches, [&](std::string_view piece) NO_THREAD_SAFETY_ANALYSIS {
     const bool is_copied = piece.size() <= kCopiedBytesMax;
     if (is_copied) piece_buffer.append(piece);
     if (is_copied && piece_buffer.size() < kBufferBytes) return;

@@ -124,7 +124,7 @@ TEST_F(CommitterPipelineTest, AFollowerGetsABatchBeforeItsFsyncEndsAndNobodyElse
 // The sealer would go on writing segments that the next start drops.
 TEST_F(CommitterPipelineTest, LateFactsThatAreStoredDoNotFailWithAnEarlierGroup) {
   const auto held = HoldNextSync();
-  const Answer first = Start("first");
+  Answer first = Start("first");
   held->has_begun.acquire();
   Answer second = Start("second");
   std::binary_semaphore has_turn(0);
@@ -144,6 +144,7 @@ TEST_F(CommitterPipelineTest, LateFactsThatAreStoredDoNotFailWithAnEarlierGroup)
   for (const On files : {On::kJournal, On::kSegments})
     disk().FailWrites(files, rocksdb::IOStatus::NoSpace());
   held->may_end.release();
+  EXPECT_TRUE(first.get());
   EXPECT_FALSE(second.get());
   EXPECT_TRUE(is_stored.get());
   Abandon();
