@@ -131,6 +131,8 @@ class DeviceDamageTest(VolumeCase):
             self.values.append(value)
         if extension == "sst":
             self.deployment.run("flush", f"--data_dir={self.volumes[0].path}").check_returncode()
+        elif extension == "open":
+            self._verify().check_returncode()  # it writes the segment's tail to the file first
         self._assert_all_is_served()
         self.assertTrue(any(VICTIM in one.read_bytes() for one in self._files(extension)))
 
