@@ -4,7 +4,6 @@
 #include <glog/logging.h>
 #include <algorithm>
 #include <bit>
-#include <optional>
 
 #include "engine/base/descriptor.h"
 #include "engine/base/parallel.h"
@@ -91,7 +90,7 @@ class JournalReplay {
  private:
   JournalReplay(std::filesystem::path directory, std::vector<SegmentFile> segments,
                 rocksdb::FileSystem& files)
-      : directory_(std::move(directory)), files_(files), segments_(std::move(segments)) {}
+      : directory_(std::move(directory)), files_(&files), segments_(std::move(segments)) {}
 
   struct Target {
     std::filesystem::path path;
@@ -138,14 +137,14 @@ class JournalReplay {
     const std::string doing = "sync " + path.string();
     std::unique_ptr<rocksdb::FSWritableFile> file;
     GNEISS_RETURN_IF_ERROR(
-        FromRocks(files_.ReopenWritableFile(path, rocksdb::FileOptions(), &file, nullptr), doing));
+        FromRocks(files_->ReopenWritableFile(path, rocksdb::FileOptions(), &file, nullptr), doing));
     Status synced = FromRocks(file->Sync(rocksdb::IOOptions(), nullptr), doing);
     if (!synced) NoteFailedSync(directory_.parent_path());
     return synced;
   }
 
   std::filesystem::path directory_;
-  rocksdb::FileSystem& files_;
+  rocksdb::FileSystem* files_;
   bool has_failed_sync_ = HasFailedSync(directory_.parent_path());
   std::vector<SegmentFile> segments_;
   std::map<SegmentFile, Target> targets_;
@@ -168,18 +167,11 @@ void EvictJournalFile(const std::filesystem::path& path) {
     ::posix_fadvise(file.get(), 0, 0, POSIX_FADV_DONTNEED);
 }
 
-// The replay of one store's records in the journal of its directory.
-struct StoreReplay {
-  std::optional<JournalReplay> replay;
-  Status status;
-};
-
-StoreReplay BeginStoreReplay(const std::filesystem::path& store, rocksdb::FileSystem& files) {
-  if (Status earlier = ReplayStoreJournals(store, files); !earlier)
-    return {.replay = std::nullopt, .status = std::move(earlier)};
-  Result<JournalReplay> replay = JournalReplay::Open(store, files);
-  if (!replay) return {.replay = std::nullopt, .status = std::unexpected(replay.error())};
-  return {.replay = std::move(*replay), .status = {}};
+// The store's own journals are older than the journal of its directory.
+Result<JournalReplay> BeginStoreReplay(const std::filesystem::path& store,
+                                       rocksdb::FileSystem& files) {
+  GNEISS_RETURN_IF_ERROR(ReplayStoreJournals(store, files));
+  return JournalReplay::Open(store, files);
 }
 
 std::filesystem::path JournalDirectoryOf(const std::filesystem::path& store) {
@@ -195,14 +187,17 @@ Status ReplayJournalFiles(const std::filesystem::path& log_dir, rocksdb::FileSys
                           EmptyIfMissing(ListNumberedFiles(directory, kSpareJournalExtension)));
   GNEISS_RETURN_IF_ERROR(DeleteJournalFiles(spares, files));  // first: the disk may be full
   GNEISS_ASSIGN_OR_RETURN(const auto journal, ListJournal(directory));
-  std::map<int, StoreReplay> stores;
+  std::map<int, Result<JournalReplay>> stores;
   const auto apply = [&](const JournalRecord& record) -> Status {
     auto known = stores.find(record.store);
     if (known == stores.end()) {
       const std::filesystem::path store = log_dir / format::StoreDirectory(record.store);
       known = stores.emplace(record.store, BeginStoreReplay(store, files)).first;
     }
-    if (StoreReplay& one = known->second; one.status) one.status = one.replay->Apply(record);
+    Result<JournalReplay>& replay = known->second;
+    if (!replay) return {};
+    if (const Status applied = replay->Apply(record); !applied)
+      replay = std::unexpected(applied.error());
     return {};
   };
   for (const std::filesystem::path& path : journal) {
@@ -212,8 +207,8 @@ Status ReplayJournalFiles(const std::filesystem::path& log_dir, rocksdb::FileSys
     LOG(WARNING) << "the journal is damaged path=" << path.string() << " records=" << missing;
     KeepDamaged(directory, path, files);
   }
-  for (auto& [store, one] : stores) {
-    if (one.status && one.replay->SyncSegments()) continue;
+  for (auto& [store, replay] : stores) {
+    if (replay && replay->SyncSegments()) continue;
     for (const auto& path : journal) GNEISS_RETURN_IF_ERROR(WriteStoreJournal(files, path, store));
   }
   return DeleteJournalFiles(journal, files);
