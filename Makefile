@@ -39,8 +39,8 @@ LOCKED = cmake/with_lock.sh build
 SELECTION = -DGNEISS_UNITY=$(UNITY) '-DGNEISS_ONLY_TESTS=$(ONLY)'
 CONFIGURE = $(LOCKED) cmake --preset release $(SELECTION) -DGNEISS_WERROR=$(WERROR) \
   -DGNEISS_OPTIMIZE_ALL=$(OPTIMIZE_ALL)
-# Huge pages for the compiler, and no run of the preprocessor for ccache: a seventh of a first build.
-BUILD_ENV = GLIBC_TUNABLES=glibc.malloc.hugetlb=1 CCACHE_DEPEND=1
+# The compiler is faster with huge pages.
+BUILD_ENV = GLIBC_TUNABLES=glibc.malloc.hugetlb=1
 BUILD = $(BUILD_ENV) cmake --build
 BUILD_RELEASE = $(BUILD_ENV) $(LOCKED) cmake --build build -j $(JOBS)
 # Tests wait about half of their time, so more of them run than there are processors.

@@ -16,7 +16,6 @@ dependencies:
   - cmake=4.4.4
   - python=3.14.8  # as .python-version: rocksdict has no wheel for 3.15
   # group: build
-  - ccache=4.14
   - mold=2.40.4
   - ninja=1.13.2
   - pkg-config=0.29.2

@@ -38,12 +38,10 @@ endif()
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -D_GLIBCXX_NO_ASSERTIONS")
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g")
 
-find_program(GNEISS_CCACHE ccache)
-if(GNEISS_CCACHE)
-  # What it has to overlook to keep what was compiled with precompiled headers.
-  set(CMAKE_CXX_COMPILER_LAUNCHER
-    env CCACHE_SLOPPINESS=pch_defines,time_macros ${GNEISS_CCACHE})
-endif()
+# Thin archives, indexed once: a link waits for them, and they are never installed.
+set(CMAKE_CXX_ARCHIVE_CREATE "<CMAKE_AR> qcsT <TARGET> <OBJECTS>")
+set(CMAKE_CXX_ARCHIVE_APPEND "<CMAKE_AR> qsT <TARGET> <OBJECTS>")
+set(CMAKE_CXX_ARCHIVE_FINISH "")
 
 # check_cpp.py adds clang's warnings and its thread-safety analysis.
 add_compile_options(-Wall -Werror=unused-result -Werror=switch -Werror=return-type -Winvalid-pch)

@@ -10,7 +10,7 @@ set -euo pipefail
 
 boost='libboost-url1.83-dev|libboost-url1.81-dev|libboost-url1.88-dev|libboost-url1.90-dev'  # and its headers
 build=(
-  binutils ca-certificates ccache git "$boost" libc6-dev
+  binutils ca-certificates git "$boost" libc6-dev
   libcurl4-openssl-dev libexpat1-dev libkrb5-dev
   libgflags-dev libgoogle-glog-dev libprotobuf-dev libprotoc-dev libyaml-dev
   libisal-dev liblz4-dev libre2-dev librocksdb-dev libsnappy-dev libssl-dev
