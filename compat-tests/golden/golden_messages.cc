@@ -48,7 +48,7 @@ int Write(const std::string& path, std::uint64_t seed, int rounds) {
   for (const MessageCase& type : KafkasMessages()) {
     for (std::int16_t version = type.min_version; version <= type.max_version; ++version) {
       for (int round = 0; round < rounds; ++round) {
-        const std::unique_ptr<AnyMessage> message = type.random(random, version);
+        const std::unique_ptr<AnyMessage> message = type.Random(random, version);
         wire::Writer bytes;
         if (const Status status = message->Encode(bytes, version); !status) {
           std::cerr << KeyOf(type.name, version) << ": " << status.error().detail << "\n";
@@ -67,7 +67,7 @@ std::string Difference(const MessageCase& type, std::int16_t version, const std:
                        const std::string& fields) {
   const SharedBytes body = SharedBytes::Own(golden::FromHex(hex));
   wire::Reader in(body);
-  const Result<std::unique_ptr<AnyMessage>> message = type.decode(in, version);
+  const Result<std::unique_ptr<AnyMessage>> message = type.Decode(in, version);
   if (!message) return message.error().detail;
   if (in.remaining() > 0) return std::to_string(in.remaining()) + " bytes are left over";
   const std::string seen = (*message)->Describe(kAllBytes);

@@ -39,7 +39,7 @@ void DecodeRequest(const SharedBytes& frame) {
   const wire::Form form = wire::FormOf(header->api_version, type->first_flexible);
   (void)ResponseHeaderVersionOf(header->api_key, form);
   if (form == wire::Form::kCompact && !SkipHeaderTags(in)) return;
-  (void)type->decode(in, header->api_version);
+  (void)type->Decode(in, header->api_version);
 }
 
 }  // namespace

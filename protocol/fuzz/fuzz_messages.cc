@@ -28,7 +28,7 @@ std::string EditedBody(const MessageCase& type, std::int16_t version, std::strin
   const auto seed = LoadBigEndian<std::uint16_t>(input.data());
   testing::RandomFill random(seed);
   wire::Writer out;
-  fuzz::Require(type.random(random, version)->Encode(out, version).has_value(), "encodes");
+  fuzz::Require(type.Random(random, version)->Encode(out, version).has_value(), "encodes");
   std::string body = out.TakeString();
   for (std::size_t at = 2; at + 3 <= input.size() && !body.empty(); at += 3) {
     body[LoadBigEndian<std::uint16_t>(input.data() + at) % body.size()] = input[at + 2];
@@ -41,7 +41,7 @@ Result<std::unique_ptr<AnyMessage>> DecodeWithinLimits(const MessageCase& type,
                                                        const SharedBytes& body) {
   const fuzz::AllocationLimit limit(kAllocatedBytesMin + kExpansionMax * body.size());
   wire::Reader in(body);
-  return type.decode(in, version);
+  return type.Decode(in, version);
 }
 
 SharedBytes Encoded(const AnyMessage& message, std::int16_t version) {

@@ -46,10 +46,10 @@ namespace {
 %s
 template <class Message, void (*show)(wire::Dump&, const Message&)>
 Result<std::string> DecodeToJson(wire::Reader& in, std::int16_t version) {
-  const Result<Message> message = Message::Decode(in, version);
-  if (!message) return std::unexpected(message.error());
+  Message message;
+  GNEISS_RETURN_IF_ERROR(message.ReadFields(in, version));
   wire::Dump dump(SIZE_MAX);
-  show(dump, *message);
+  show(dump, message);
   return dump.Take();
 }
 

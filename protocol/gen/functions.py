@@ -267,16 +267,14 @@ class Code:
 
 
 PUBLIC = """\
-Result<{0}> {0}::Decode(wire::Reader& in, std::int16_t {1}) {{
-  GNEISS_RETURN_IF_ERROR(wire::CheckVersion<{0}>({1}));
-  Result<{0}> message;
-  {2}::Read(in, {1}, *message);
-  GNEISS_RETURN_IF_ERROR(in.status());
-  return message;
+Status {0}::ReadFields(wire::Reader& in, std::int16_t {1}) {{
+  if ({1} < kMinVersion || {1} > kMaxVersion) return wire::NoSuchVersion(kName, {1});
+  {2}::Read(in, {1}, *this);
+  return in.status();
 }}
 
 Status {0}::Encode(wire::Writer& out, std::int16_t {1}) const {{
-  GNEISS_RETURN_IF_ERROR(wire::CheckVersion<{0}>({1}));
+  if ({1} < kMinVersion || {1} > kMaxVersion) return wire::NoSuchVersion(kName, {1});
   {2}::Write(out, {1}, *this);
   return out.status();
 }}

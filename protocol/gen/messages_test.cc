@@ -50,7 +50,7 @@ void ForRandomMessages(int rounds, Check check) {
     for (std::int16_t version = type.min_version; version <= type.max_version; ++version) {
       SCOPED_TRACE(std::string(type.name) + " v" + std::to_string(version));
       for (int round = 0; round < rounds; ++round) {
-        const std::unique_ptr<testing::AnyMessage> message = type.random(random, version);
+        const std::unique_ptr<testing::AnyMessage> message = type.Random(random, version);
         wire::Writer out;
         ASSERT_TRUE(message->Encode(out, version).has_value());
         check(type, version, *message, SharedBytes::Own(out.TakeString()));
@@ -64,7 +64,7 @@ TEST(MessagesTest, EveryVersionOfEveryMessageDecodesToWhatWasEncoded) {
   ForRandomMessages(5, [](const testing::MessageCase& type, std::int16_t version,
                           const testing::AnyMessage& message, const SharedBytes& bytes) {
     wire::Reader in(bytes);
-    const Result<std::unique_ptr<testing::AnyMessage>> decoded = type.decode(in, version);
+    const Result<std::unique_ptr<testing::AnyMessage>> decoded = type.Decode(in, version);
     ASSERT_TRUE(decoded.has_value()) << decoded.error().detail;
     EXPECT_EQ(in.remaining(), 0U);
     ASSERT_TRUE((*decoded)->Equals(message)) << message.Describe(10000) << "\n"
@@ -80,7 +80,7 @@ TEST(MessagesTest, EveryBodyThatIsCutShortIsMalformed) {
                           const testing::AnyMessage&, const SharedBytes& bytes) {
     for (std::size_t size = 0; size < bytes.size(); ++size) {
       wire::Reader in(bytes.Slice(0, size));
-      const auto decoded = type.decode(in, version);
+      const auto decoded = type.Decode(in, version);
       ASSERT_FALSE(decoded.has_value()) << size << " of " << bytes.size() << " bytes";
       ASSERT_EQ(decoded.error().code, Errc::kMalformed);
     }
@@ -91,7 +91,7 @@ TEST(MessagesTest, VersionsOutsideTheSchemaAreRefused) {
   for (const testing::MessageCase& type : testing::AllMessages()) {
     for (const int version : {type.min_version - 1, type.max_version + 1}) {
       wire::Reader in(SharedBytes::CopyOf("0000000000000000"));
-      const auto decoded = type.decode(in, static_cast<std::int16_t>(version));
+      const auto decoded = type.Decode(in, static_cast<std::int16_t>(version));
       ASSERT_FALSE(decoded.has_value());
       EXPECT_EQ(decoded.error().code, Errc::kUnsupportedVersion);
     }

@@ -49,7 +49,7 @@ TEST(ScanPlansTest, EveryVersionOfEveryMessageIsWalkedToItsEndInAnyPieces) {
         wire::Writer out;
         if (version >= type.first_flexible && type.name != "ApiVersionsResponse")
           out.WriteRaw(AsBytes("\1\7\2hi"));  // a tagged field of the header
-        ASSERT_TRUE(type.random(random, version)->Encode(out, version));
+        ASSERT_TRUE(type.Random(random, version)->Encode(out, version));
         const std::string bytes = out.TakeString();
         ASSERT_EQ(ScanInPieces(plan, bytes, 1), ScanInPieces(plan, bytes, bytes.size()));
       }

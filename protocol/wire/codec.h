@@ -21,12 +21,6 @@ namespace gneiss::wire {
                       std::string(message) + " has no version " + std::to_string(version));
 }
 
-template <class Message>
-Status CheckVersion(std::int16_t version) {
-  if (version >= Message::kMinVersion && version <= Message::kMaxVersion) return {};
-  return NoSuchVersion(Message::kName, version);
-}
-
 // A message for people may quote what a client has sent, and get too long for a string by that: its
 // end is cut off then, between two characters.
 inline void WriteErrorMessage(Writer& out, Form form, const std::optional<std::string>& value) {

@@ -27,4 +27,13 @@ inline constexpr std::int16_t kNeverFlexible = 32767;
 // Its code is in gneiss_message_cases, for tests alone.
 inline constexpr std::size_t kDescribedBytesMax = 64;
 
+// What each message's Decode does. It is a template because Result<Message> is slow to compile, and
+// the broker never decodes most responses. ReadFields requires a default-constructed message.
+template <class Message>
+Result<Message> Decode(Reader& in, std::int16_t version) {
+  Result<Message> message;
+  GNEISS_RETURN_IF_ERROR(message->ReadFields(in, version));
+  return message;
+}
+
 }  // namespace gneiss::wire

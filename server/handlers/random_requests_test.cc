@@ -193,7 +193,7 @@ class RandomRequestsTest : public ::testing::Test {
   }
 
   void Ask(const ServedApi& api, std::int16_t version) {
-    const std::unique_ptr<AnyMessage> request = CaseOf(api, "Request").random(random_, version);
+    const std::unique_ptr<AnyMessage> request = CaseOf(api, "Request").Random(random_, version);
     SCOPED_TRACE(std::string(api.name) + " v" + std::to_string(version) + " " +
                  request->Describe(100));
     wire::Writer out;
@@ -227,7 +227,7 @@ class RandomRequestsTest : public ::testing::Test {
         static_cast<std::int16_t>(api.key), wire::FormOf(version, api.first_flexible));
     if (header == protocol::ResponseHeaderVersion::kV1) in.SkipTags();
     wire::Reader again = in;
-    const auto response = CaseOf(api, "Response").decode(in, version);
+    const auto response = CaseOf(api, "Response").Decode(in, version);
     ASSERT_TRUE(response) << response.error().detail;
     EXPECT_EQ(in.remaining(), 0U) << (*response)->Describe(100);
     Learn(api.key, version, again);

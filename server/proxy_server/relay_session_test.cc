@@ -82,9 +82,9 @@ void RelayRandomCall(const protocol::testing::MessageCase& request_type,
   const std::int16_t key = request_type.api_key;
   DrivenSession relay;
   relay.piece = 1 + random.Below(200);
-  const std::string request = RequestFrame(*request_type.random(random, version), version, key);
+  const std::string request = RequestFrame(*request_type.Random(random, version), version, key);
   ASSERT_EQ(relay.Request(request).value(), request);
-  const std::string response = ResponseFrame(*response_type.random(random, version), version, key);
+  const std::string response = ResponseFrame(*response_type.Random(random, version), version, key);
   const std::string returned = relay.Respond(response).value();
   EXPECT_TRUE(relay.session.is_idle());
   if (key == ApiVersionsRequest::kApiKey) return;
@@ -95,7 +95,7 @@ void RelayRandomCall(const protocol::testing::MessageCase& request_type,
   EXPECT_FALSE(returned.contains(kSecretHost));
   EXPECT_EQ(returned, Framed(returned.substr(4)));
   wire::Reader in(AsBytes(returned).subspan(4 + ResponseHeader(key, version).size()));
-  EXPECT_TRUE(response_type.decode(in, version) && in.remaining() == 0);
+  EXPECT_TRUE(response_type.Decode(in, version) && in.remaining() == 0);
 }
 
 TEST(RelaySessionTest, RandomCallsOfEveryVersionLoseTheirAddressesAndNothingElse) {

@@ -19,6 +19,9 @@ namespace gneiss::protocol::testing {
 class AnyMessage {
  public:
   virtual ~AnyMessage() = default;
+  // REQUIRES: the message is new.
+  virtual Status ReadFields(wire::Reader& in, std::int16_t version) = 0;
+  virtual void Fill(RandomFill& random, std::int16_t version) = 0;
   virtual Status Encode(wire::Writer& out, std::int16_t version) const = 0;
   virtual std::string Describe(std::size_t bytes_max) const = 0;
   // REQUIRES: both hold the same type.
@@ -32,18 +35,38 @@ struct MessageCase {
   std::int16_t min_version;
   std::int16_t max_version;
   std::int16_t first_flexible;
-  Result<std::unique_ptr<AnyMessage>> (*decode)(wire::Reader& in, std::int16_t version);
+  std::unique_ptr<AnyMessage> (*make)();
+
+  Result<std::unique_ptr<AnyMessage>> Decode(wire::Reader& in, std::int16_t version) const {
+    std::unique_ptr<AnyMessage> message = make();
+    GNEISS_RETURN_IF_ERROR(message->ReadFields(in, version));
+    return message;
+  }
   // Random values in the fields that `version` has, defaults in the others.
-  std::unique_ptr<AnyMessage> (*random)(RandomFill& random, std::int16_t version);
+  std::unique_ptr<AnyMessage> Random(RandomFill& filler, std::int16_t version) const {
+    std::unique_ptr<AnyMessage> message = make();
+    message->Fill(filler, version);
+    return message;
+  }
 };
 
 // In the order of the schema files.
 const std::vector<MessageCase>& AllMessages();
 
-template <class Message>
+// `fill` is the generated function that fills a Message for one version. A message is never moved
+// or copied here, which would take long to compile for some hundred types.
+template <class Message, void (*fill)(RandomFill&, std::int16_t, Message&)>
 class Holder final : public AnyMessage {
  public:
-  explicit Holder(Message message) : message_(std::move(message)) {}
+  // std::make_unique would instantiate a std::unique_ptr for each type.
+  static std::unique_ptr<AnyMessage> Make() {
+    return std::unique_ptr<AnyMessage>(static_cast<AnyMessage*>(new Holder));
+  }
+
+  Status ReadFields(wire::Reader& in, std::int16_t version) override {
+    return message_.ReadFields(in, version);
+  }
+  void Fill(RandomFill& random, std::int16_t version) override { fill(random, version, message_); }
   Status Encode(wire::Writer& out, std::int16_t version) const override {
     return message_.Encode(out, version);
   }
@@ -58,30 +81,13 @@ class Holder final : public AnyMessage {
   Message message_;
 };
 
-// std::make_unique would instantiate a std::unique_ptr for each of some hundred messages.
-template <class Message>
-std::unique_ptr<AnyMessage> Hold(Message message) {
-  return std::unique_ptr<AnyMessage>(new Holder<Message>(std::move(message)));
-}
-
-// `fill` is the generated function that fills a Message for one version.
 template <class Message, void (*fill)(RandomFill&, std::int16_t, Message&)>
 MessageCase CaseOf() {
-  const auto decode = [](wire::Reader& in,
-                         std::int16_t version) -> Result<std::unique_ptr<AnyMessage>> {
-    GNEISS_ASSIGN_OR_RETURN(Message message, Message::Decode(in, version));
-    return Hold(std::move(message));
-  };
-  const auto random = [](RandomFill& filler, std::int16_t version) -> std::unique_ptr<AnyMessage> {
-    Message message;
-    fill(filler, version, message);
-    return Hold(std::move(message));
-  };
   std::int16_t api_key = -1;
   if constexpr (requires { Message::kApiKey; }) api_key = Message::kApiKey;
-  return {
-      Message::kName, api_key, Message::kMinVersion, Message::kMaxVersion, Message::kFirstFlexible,
-      decode,         random};
+  return {Message::kName,          api_key,
+          Message::kMinVersion,    Message::kMaxVersion,
+          Message::kFirstFlexible, &Holder<Message, fill>::Make};
 }
 
 }  // namespace gneiss::protocol::testing

@@ -91,8 +91,8 @@ class RandomFill {
   }
   template <class T, class FillOne>
   void FillArray(std::vector<T>& value, FillOne fill_one) {
-    value.clear();
-    for (std::size_t left = ArrayCount(); left > 0; --left) fill_one(value.emplace_back());
+    std::vector<T>(ArrayCount()).swap(value);
+    for (std::size_t i = 0; i < value.size(); ++i) fill_one(value[i]);
   }
   template <class T, class FillOne>
   void FillNullableArray(wire::Null null, std::optional<std::vector<T>>& value, FillOne fill_one) {
