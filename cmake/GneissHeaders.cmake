@@ -10,7 +10,9 @@ function(gneiss_use_headers target kind deps)
     set(kind cold_libraries)  # which have the same options then
   endif()
   set(owner gneiss_headers_of_${kind})
-  if("${target};${deps}" MATCHES "gneiss_server")
+  if(kind STREQUAL "libraries")
+    # Too few of these use the server or the engine for a larger header to pay.
+  elseif("${target};${deps}" MATCHES "gneiss_server")
     string(APPEND owner _with_server)
   elseif("${target};${deps}" MATCHES "gneiss_engine")
     string(APPEND owner _with_engine)
@@ -123,7 +125,9 @@ foreach(kind ${kinds})
   endif()
   set(name gneiss_headers_of_${kind})
   gneiss_compile_headers(${name} ${kind} ${common_headers})
-  gneiss_compile_headers(${name}_with_engine ${kind} ${common_headers} ${engine_headers})
-  gneiss_compile_headers(${name}_with_server ${kind} ${common_headers} ${server_headers}
-    ${server_headers_of_${kind}})
+  if(NOT kind STREQUAL "libraries")
+    gneiss_compile_headers(${name}_with_engine ${kind} ${common_headers} ${engine_headers})
+    gneiss_compile_headers(${name}_with_server ${kind} ${common_headers} ${server_headers}
+      ${server_headers_of_${kind}})
+  endif()
 endforeach()

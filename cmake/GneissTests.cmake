@@ -140,7 +140,8 @@ function(gneiss_add_test_programs)
     set(folder ${PROJECT_BINARY_DIR}/gen/${program})
     file(CONFIGURE OUTPUT ${folder}/entries.cc
       CONTENT "extern const char* const kEntryOfSource[][2] = {\n${ENTRIES}{}};\n")
-    set_source_files_properties(${folder}/entries.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
+    set_source_files_properties(${folder}/entries.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON
+      SKIP_UNITY_BUILD_INCLUSION ON)
     list(SORT SOURCES)  # neighbours instantiate the same templates
     if(CMAKE_UNITY_BUILD)
       gneiss_join_tests(SOURCES ${folder})

@@ -24,6 +24,7 @@ gneiss_test(frame_test
 
 if(GNEISS_TESTS)
   gneiss_library(gneiss_fuzz_replay SOURCES fuzz/replay_main.cc)
+  gneiss_build_for_long_tests(gneiss_fuzz_replay)
 endif()
 
 add_subdirectory(wire)

@@ -72,13 +72,11 @@ gneiss_test(deleted_topics_test
   DEPS gneiss_server_testing gneiss_engine_testing)
 
 # gflags belong to the executable alone: what the library needs comes in its Config.
-gneiss_library(gneiss_command_line COLD
-  SOURCES commands/arguments.cc commands/flags.cc commands/one_line_log.cc commands/tool_command.cc
-  DEPS gneiss_server gflags)
 # A program's own objects are linked first, so none of them may be cold.
 gneiss_library(gneiss_main COLD
-  SOURCES main.cc startup/check_config.cc startup/start_checks.cc startup/upgrade_notes.cc
-  DEPS gneiss_command_line gneiss_proxy gneiss_server)
+  SOURCES commands/arguments.cc commands/flags.cc commands/one_line_log.cc commands/tool_command.cc
+          main.cc startup/check_config.cc startup/start_checks.cc startup/upgrade_notes.cc
+  DEPS gneiss_proxy gneiss_server gflags)
 add_executable(gneiss optimized_string.cc)
 target_link_libraries(gneiss PRIVATE gneiss_main)
 gneiss_link_optimized_first(gneiss)

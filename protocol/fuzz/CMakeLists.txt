@@ -7,6 +7,7 @@ endif()
 
 gneiss_library(gneiss_fuzz
   SOURCES allocations.cc)
+gneiss_build_for_long_tests(gneiss_fuzz)
 
 gneiss_fuzzer(fuzz_frame
   SOURCES fuzz_frame.cc

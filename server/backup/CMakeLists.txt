@@ -1,5 +1,7 @@
 # `gneiss backup`: the broker's side, and the report that the tools print too.
-gneiss_library(gneiss_backup_report COLD SOURCES backup_report.cc DEPS gneiss_messages gneiss_json)
+gneiss_library(gneiss_backup_report PART_OF gneiss_client_support
+  SOURCES backup_report.cc
+  DEPS gneiss_messages gneiss_json)
 
 target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/backup_jobs.cc
