@@ -63,9 +63,7 @@ gneiss_test(engine_plugin_test
   NEEDS gneiss-ldb)
 
 if(GNEISS_TESTS AND NOT GNEISS_SANITIZE)
-  gneiss_test_program(plugin_host LONG
-    SOURCES testing/plugin_host.cc
-    DEPS RocksDB::rocksdb-shared)
+  gneiss_test_program(plugin_host SOURCES testing/plugin_host.cc DEPS RocksDB::rocksdb-shared)
   add_test(NAME plugin_in_other_programs
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/other_programs_test.py
             ${PROJECT_BINARY_DIR} ${CMAKE_CXX_COMPILER})
