@@ -49,8 +49,8 @@ dependencies:
   - nodejs=26.10.0
   # group: test
   - benchmark=1.9.5
-  - clang-22=22.1.5  # for the headers that clang-tidy needs
-  - clang-format=22.1.0
+  - clang-22=22.1.5  # for the headers that clang-tidy needs; 22.1.6 cannot be installed
+  - clang-format=22.1.0  # clang-tools requires this one
   - clang-tools=22.1.0
   - curl=8.23.0
   - git=2.56.0

@@ -1,7 +1,7 @@
-# Headers that most sources include, compiled once. Libraries and tests have different options, so
-# each has its own: for what uses the server, whose Asio has to be linked, for what uses the engine,
-# and for the rest. Only where sources are joined, so that other builds find an include that a source
-# lacks.
+# Headers that most sources include, compiled once. Optimized libraries, cold libraries and tests
+# have different options, so each has its own. The last two have one for what uses the server, whose
+# Asio has to be linked, one for what uses the engine, and one for the rest. Only where sources are
+# joined, so that other builds find an include that a source lacks.
 
 # Lets the sources of `target` have the headers of its `kind`: libraries, cold_libraries or tests.
 # `deps`: what it links.

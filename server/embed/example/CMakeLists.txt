@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.16)
+cmake_minimum_required(VERSION 4.4)
 project(readings CXX)
 
 find_package(Gneiss 0.3 REQUIRED)
