@@ -10,17 +10,14 @@ function(gneiss_use_headers target kind deps)
     set(kind cold_libraries)  # which have the same options then
   endif()
   set(owner gneiss_headers_of_${kind})
-  if(kind STREQUAL "libraries")
-    # Too few of these use the server or the engine for a larger header to pay.
-  elseif("${target};${deps}" MATCHES "gneiss_server")
-    string(APPEND owner _with_server)
-  elseif("${target};${deps}" MATCHES "gneiss_engine")
-    string(APPEND owner _with_engine)
-  endif()
-  if(GNEISS_UNITY STREQUAL "large"
-     AND target MATCHES "^gneiss_(engine|engine_cold|server|embed|proxy|replica_check)$"
-     AND NOT owner MATCHES "cold_libraries_with_server")
-    set(owner gneiss_headers_of_${kind})  # a larger one would not pay in the first build
+  # A larger one would not pay for optimized libraries, nor in the first build for those named here.
+  if(NOT kind STREQUAL "libraries")
+    if("${target};${deps}" MATCHES "gneiss_server")
+      string(APPEND owner _with_server)
+    elseif("${target};${deps}" MATCHES "gneiss_engine" AND NOT (GNEISS_UNITY STREQUAL "large"
+           AND target MATCHES "^gneiss_(engine|engine_cold|embed|replica_check)$"))
+      string(APPEND owner _with_engine)
+    endif()
   endif()
   if(NOT TARGET ${owner})
     return()

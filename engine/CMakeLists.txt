@@ -88,7 +88,7 @@ gneiss_library(gneiss_engine_cold COLD
   DEPS gneiss_engine)
 target_link_libraries(gneiss_engine PUBLIC gneiss_engine_cold)
 set_target_properties(gneiss_engine PROPERTIES LINK_INTERFACE_MULTIPLICITY 3)  # for GNU ld
-gneiss_unity_groups(gneiss_engine_cold)
+gneiss_unity_groups(gneiss_engine_cold)  # one unity file, though it has over 100 sources
 
 add_subdirectory(plugin)
 
