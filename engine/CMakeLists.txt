@@ -134,7 +134,7 @@ gneiss_test(engine_test SLOW
 gneiss_test(engine_memory_test
   SOURCES
     rocks/rocks_options_test.cc rocks/rocksdb_file_locks_test.cc
-    store/burst_limit_test.cc store/busy_limit_test.cc store/memtable_memory_test.cc
+    store/busy_limit_test.cc store/memtable_memory_test.cc
   DEPS gneiss_engine_testing)
 
 gneiss_test(engine_segment_test

@@ -14,9 +14,9 @@ namespace gneiss::engine {
 //     const CommitBurst burst;
 //     for (...) log->Append(...);
 //   }
-// A burst within a burst is part of the outer one. At its end a committer may write little on
-// this thread, and answer there. REQUIRES: then the thread holds no lock that an answer takes.
-// Threads: the one that makes it.
+// A burst within a burst is part of the outer one. At its end a committer may submit small
+// batches to the journal on this thread, and answer there. REQUIRES: then the thread holds no lock
+// that an answer takes. Threads: the one that makes it.
 class CommitBurst {
  public:
   // A committer that sleeps until there is something to write, or a thread that waits for

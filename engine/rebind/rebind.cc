@@ -144,7 +144,6 @@ class StoreRebinding {
 Status RebindStore(const RebindOptions& options, const std::filesystem::path& path) {
   StoreOptions how;
   how.path = path;
-  how.is_alone = true;
   GNEISS_ASSIGN_OR_RETURN(const std::shared_ptr<Store> store, Store::Open(how));
   Status done;
   {

@@ -12,14 +12,13 @@
 #include "engine/base/fault_point.h"
 #include "engine/base/rocks_status.h"
 #include "engine/store/segment_indexer.h"
-#include "protocol/base/disk_wait.h"
 #include "protocol/base/thread_name.h"
 
 // One turn of the thread:
 //
 //  1. It sleeps until there is a commit, or until an fsync is due that flush.ms asked for. The
 //     fsync goes first, for under a steady load the queue is never empty. While it sleeps, the
-//     thread of a CommitBurst may take the steps below for a few small commits (WakeUp).
+//     thread of a CommitBurst may take the steps below for a few journaled commits (WakeUp).
 //  2. TakeGroup takes what has queued up meanwhile, up to a size. One write serves all of it,
 //     and one fsync if any of it asks for one.
 //  3. BuildBatch gives each batch to the segment of its partition or to the memtables, and the
@@ -47,7 +46,6 @@ constexpr std::chrono::seconds kResumeInterval{1};
 constexpr std::chrono::microseconds kDelayMin{500};
 // Of the thread of a burst.
 constexpr int kHereGroupsMax = 4;
-// Of the thread of a burst, for the journal.
 constexpr std::size_t kHereJournaledBytesMax = std::size_t{64} << 10;
 // The next group waits while so much waits for fsyncs.
 constexpr std::size_t kInFlightBytesMax = std::size_t{8} << 20;
@@ -154,14 +152,7 @@ bool Committer::ClaimWakeUp() {
 }
 
 void Committer::WakeUp() {
-  for (int turn = 0; TakeGroupHere(turn); ++turn) {
-    burst_timer_.Start(options_.clock->Now());
-    WriteGroup(burst_group_);
-    const TimePoint ended = options_.clock->Now();
-    if (!burst_timer_.IsSlow(ended)) continue;
-    MutexLock lock(mutex_);
-    burst_limit_.Pause(ended);
-  }
+  for (int turn = 0; TakeGroupHere(turn); ++turn) WriteGroup(burst_group_);
 }
 
 // False: what is left, if anything, is the own thread's.
@@ -192,13 +183,7 @@ bool Committer::MayWriteHere() {
   if (options_.disk != nullptr && options_.disk->low()) return false;
   const std::size_t bytes = admitted_bytes_ - in_flight_bytes_;
   const auto is_in_memory = [this](const Commit& one) { return segments_.IsForJournalAlone(one); };
-  if (bytes <= kHereJournaledBytesMax && std::ranges::all_of(queue_, is_in_memory)) return true;
-  // RocksDB may have writers wait: for its MANIFEST, for a new log, for a flush.
-  const auto is_quick = [this](const Commit& one) {
-    return !one.sync && !one.sync_by && !one.is_proof && segments_.IsForFileAlone(one);
-  };
-  return options_.writes_for_others && std::ranges::all_of(queue_, is_quick) &&
-         burst_limit_.Take(bytes, options_.clock->Now()) && DiskWait::AdmitWrite();
+  return bytes <= kHereJournaledBytesMax && std::ranges::all_of(queue_, is_in_memory);
 }
 
 void Committer::WakeThread() {
@@ -418,16 +403,10 @@ void Committer::WriteGroup(std::vector<Commit>& group) {
 
 rocksdb::Status Committer::Write(std::vector<Commit>& group) {
   rocksdb::Status written;
-  bool sync_log = false;
-  {
-    // An event loop that is stuck here is run by another thread, so no completion may run
-    // meanwhile.
-    const DiskWait wait;
-    sync_log = BuildBatch(group, written);
-    if (options_.disk != nullptr && options_.disk->low()) recovery_.BeforeWrite();
-    GNEISS_FAULT_POINT("commit.before_write");
-    written = written.ok() ? WriteAndPublish() : UndoSegments(written);
-  }
+  const bool sync_log = BuildBatch(group, written);
+  if (options_.disk != nullptr && options_.disk->low()) recovery_.BeforeWrite();
+  GNEISS_FAULT_POINT("commit.before_write");
+  written = written.ok() ? WriteAndPublish() : UndoSegments(written);
   const bool sync = std::ranges::any_of(group, &Commit::sync);
   is_applied_ = written.ok();
   if (is_applied_) {

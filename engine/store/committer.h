@@ -19,7 +19,6 @@
 #include "engine/api/commit_burst.h"
 #include "engine/database/database.h"
 #include "engine/database/full_disk.h"
-#include "engine/store/burst_limit.h"
 #include "engine/store/commit.h"
 #include "engine/store/disk_guard.h"
 #include "engine/store/group_batch.h"
@@ -46,8 +45,6 @@ struct CommitterOptions {
   // Called on the committer's thread when writers have to wait for memory: what fills it is to be
   // flushed. Must not wait for that.
   std::function<void()> on_exhausted = nullptr;
-  // The thread of a CommitBurst may write what is little.
-  bool writes_for_others = false;
   // Called on the committer's thread once when nothing was written for a while.
   std::chrono::milliseconds idle_after{10'000};
   std::function<void()> on_idle = nullptr;
@@ -61,8 +58,8 @@ struct CommitterOptions {
 // nothing: everything is refused with kStorage until the store is opened again; reads go on. A full
 // disk is milder, and so is all that MayPass: work is refused with kDiskFull, and admitted again
 // once RocksDB has resumed.
-// It writes on a thread of its own. What is little, and only for a segment, is written by the
-// thread whose CommitBurst ends: two threads that wake each other take longer than the write.
+// It writes on a thread of its own. Small batches that only go to tails and the journal take no
+// system call, so the thread whose CommitBurst ends handles them and saves a thread switch.
 // It waits only for fsyncs of the WAL: the next group is written while the journal or the segments
 // of earlier ones are fsynced.
 // Threads: any; completions run on the one that writes, or on the one that has fsynced.
@@ -183,7 +180,6 @@ class Committer final : private CommitBurst::Sleeper {
   const CommitterOptions options_;
   FullDiskRecovery recovery_;         // of who writes
   std::vector<Commit> burst_group_;   // of who writes
-  BurstLimit::Timer burst_timer_;     // of who writes
   GroupBatch batch_;                  // of who writes
   SegmentWrites segments_;            // of who writes
   MemoryWait memory_wait_;            // of who writes
@@ -233,7 +229,6 @@ class Committer final : private CommitBurst::Sleeper {
   // Of writes by the thread of a burst.
   bool written_elsewhere_ GUARDED_BY(mutex_) = false;  // just now: the own thread must not write
   bool rouse_ GUARDED_BY(mutex_) = false;              // the own thread, after that
-  BurstLimit burst_limit_ GUARDED_BY(mutex_);
 
   std::thread thread_;  // last: it uses all of the above
 };

@@ -279,15 +279,12 @@ rocksdb::Status SegmentWrites::SyncDue() {
   return synced ? rocksdb::IOStatus::OK() : ToRocks(synced.error());
 }
 
-bool SegmentWrites::IsForFileAlone(const Commit& commit) const {
-  if (!commit.batch || commit.cut || commit.erase_prefix || commit.late_facts) return false;
-  const SegmentList& list = commit.batch->family->segments();
-  return list.open() != nullptr && !list.held() && std::ranges::all_of(commit.facts, IsOfPartition);
-}
-
 bool SegmentWrites::IsForJournalAlone(const Commit& commit) const {
-  return commit.sync && !commit.is_proof && !needs_log_sync_ && IsForFileAlone(commit) &&
-         !commit.batch->is_transactional() && MayJournal(commit.batch->family->segments());
+  if (!commit.batch || commit.cut || commit.erase_prefix || commit.late_facts) return false;
+  if (!commit.sync || commit.is_proof || commit.batch->is_transactional()) return false;
+  const SegmentList& list = commit.batch->family->segments();
+  return !needs_log_sync_ && !list.held() && MayJournal(list) &&
+         std::ranges::all_of(commit.facts, IsOfPartition);
 }
 
 rocksdb::Status SegmentWrites::Undo() {

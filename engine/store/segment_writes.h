@@ -81,9 +81,7 @@ class SegmentWrites {
                ? std::numeric_limits<std::size_t>::max()
                : static_cast<std::size_t>(options_.directory->room_for_files());
   }
-  // Whether the commit is written to a segment that is there, and to nothing else.
-  bool IsForFileAlone(const Commit& commit) const;
-  // Whether it goes to a tail and the journal, which takes no system call.
+  // Whether the commit only goes to a tail and the journal, which takes no system call.
   bool IsForJournalAlone(const Commit& commit) const;
 
   // Written since the last call.

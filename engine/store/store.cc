@@ -98,8 +98,6 @@ Result<std::shared_ptr<Store>> Store::Open(StoreOptions options) {
           .on_writable = [self] { self->ErasePostponed(); },
           // Refused while RocksDB itself holds writers back, which does as well.
           .on_exhausted = [self] { std::ignore = self->BeginFlush(); },
-          // With several disks one that hangs must hold up no event loop.
-          .writes_for_others = opened.is_alone,
           .on_idle = [self] { self->FlushWhenIdle(); },
           .segments = {.directory = store->segments_,
                        .busy_bytes = opened.segments.busy_bytes,

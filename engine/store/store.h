@@ -47,7 +47,6 @@ struct StoreOptions {
   SegmentOptions segments{.busy_bytes = 0};
   std::shared_ptr<MemtableMemory> memory = nullptr;  // of all stores; may be none
   const Clock* clock = &Clock::System();
-  bool is_alone = false;                             // its data directory is the only one
   bool was_repaired = false;                         // just now
   std::shared_ptr<DiskGuard> disk;                   // that of the data directory; may be none
   std::shared_ptr<rocksdb::FileSystem> file_system;  // below ours; without: the machine's

@@ -172,7 +172,6 @@ void StoreSet::OpenSlots(const std::vector<std::unique_ptr<StoreSlot>>& slots,
     options.clock = options_.clock;
     options.file_system = file_system_;
     options.disk = disks_[slot.directory];
-    options.is_alone = directories_.size() == 1;
     options.on_create = [this, id = slot.id](std::span<const format::PartitionRef> partitions) {
       return Announce(partitions, id);
     };

@@ -28,6 +28,4 @@ void DiskWait::NoteProgress() {
   if (disk_wait_depth > 0) disk_observer->OnProgress();
 }
 
-bool DiskWait::AdmitWrite() { return disk_observer == nullptr || disk_observer->AdmitWrite(); }
-
 }  // namespace gneiss

@@ -6,18 +6,15 @@
 namespace gneiss {
 
 // DiskWait marks a stretch in which its thread may wait for a disk. Whoever owns the thread
-// observes that, to detect a hung disk or to have another thread do its work meanwhile. Stretches
-// may nest.
+// observes that, to detect a hung disk. Stretches may nest.
 class DiskWait {
  public:
-  // As it is, for a thread that must never write.
   class Observer {
    public:
     virtual ~Observer() = default;
-    virtual void OnBegin() {}
-    virtual void OnProgress() {}
-    virtual void OnEnd() {}
-    virtual bool AdmitWrite() { return false; }
+    virtual void OnBegin() = 0;
+    virtual void OnProgress() = 0;
+    virtual void OnEnd() = 0;
   };
 
   // Attaches an observer to this thread while it lives.
@@ -39,8 +36,6 @@ class DiskWait {
 
   // A long read has got a part of its bytes, so the disk is slow at worst.
   static void NoteProgress();
-  // Whether this thread may do one write in a committer's place.
-  static bool AdmitWrite();
 };
 
 // Calls DiskWait::NoteProgress for a read, rarely enough to cost nothing.

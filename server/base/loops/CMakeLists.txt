@@ -5,7 +5,6 @@ target_sources(gneiss_server PRIVATE
   bulk_queue.cc
   client_presence.cc
   fair_queue.cc
-  loop_standby.cc
   work_queue.cc
   work_queues.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/commit_relay.cc

@@ -40,17 +40,12 @@ void CommitRelay::WakeUp() {
   }
 }
 
-engine::CommitBurst::Sleeper* CommitRelay::TakeCommitter() {
-  Sleeper* const committer = committers_.back();
-  committers_.pop_back();
-  return committer;
-}
-
-// A committer may write on this thread. Its completions then run in the same handler. If the write
-// hangs, this function is entered again meanwhile.
 void CommitRelay::Run() {
-  while (committers_.size() > 1) TakeCommitter()->WakeUp();
-  if (!committers_.empty()) standby_.AllowWrite([this] { TakeCommitter()->WakeUp(); });
+  while (!committers_.empty()) {
+    Sleeper* const committer = committers_.back();
+    committers_.pop_back();
+    committer->WakeUp();
+  }
   {
     MutexLock lock(mutex_);
     running_.swap(posted_);
@@ -61,7 +56,6 @@ void CommitRelay::Run() {
 }
 
 void CommitRelay::shutdown() {
-  standby_.Stop();
   Queue dropped;
   MutexLock lock(mutex_);
   dropped.swap(posted_);

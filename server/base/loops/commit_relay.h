@@ -10,7 +10,6 @@
 
 #include "engine/api/commit_burst.h"
 #include "protocol/base/mutex.h"
-#include "server/base/loops/loop_standby.h"
 
 namespace gneiss::server {
 
@@ -41,7 +40,6 @@ class CommitRelay final : public asio::execution_context::service,
 
   void WakeUp() override EXCLUDES(mutex_);
   void shutdown() override EXCLUDES(mutex_);
-  Sleeper* TakeCommitter();
   void Run() EXCLUDES(mutex_);
 
   asio::io_context& loop_;
@@ -50,7 +48,6 @@ class CommitRelay final : public asio::execution_context::service,
   Mutex mutex_;
   Queue posted_ GUARDED_BY(mutex_);
   bool is_scheduled_ GUARDED_BY(mutex_) = false;  // a Run is going to take posted_
-  LoopStandby standby_{loop_, [this] { asio::post(loop_, [this] { Run(); }); }};
 };
 
 }  // namespace gneiss::server

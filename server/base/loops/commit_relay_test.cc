@@ -3,13 +3,9 @@
 
 #include <gtest/gtest.h>
 
-#include <array>
-#include <future>
 #include <string>
 
 #include <boost/asio/post.hpp>
-
-#include "server/base/loops/event_loop.h"
 
 namespace gneiss::server {
 namespace {
@@ -48,45 +44,6 @@ TEST(CommitRelayTest, CompletionsOfOneGroupRunInOrderAsOneHandler) {
   loop.restart();
   EXPECT_EQ(loop.run(), 1u);
   EXPECT_EQ(completed, "ab");
-}
-
-struct HangingCommitter final : engine::CommitBurst::Sleeper {
-  void WakeUp() override {
-    EXPECT_TRUE(DiskWait::AdmitWrite());
-    {
-      const DiskWait wait;
-      hangs.set_value();
-      EXPECT_EQ(recovers.get_future().wait_for(std::chrono::seconds(30)),
-                std::future_status::ready);
-    }
-    EXPECT_FALSE(DiskWait::AdmitWrite()) << "its completions may have posted";
-    ended.set_value(events + "written");
-  }
-  std::promise<void> hangs, recovers;
-  std::promise<std::string> ended;
-  std::string events;
-};
-
-TEST(CommitRelayTest, TheLoopServesOthersWhileItsWriteHangs) {
-  std::array<HangingCommitter, 2> committers;
-  EventLoop loop("loop");
-  CommitRelay& relay = CommitRelay::Of(loop.executor());
-  loop.Start();
-  for (HangingCommitter& committer : committers) {
-    asio::post(loop.context(), [&] {
-      EXPECT_FALSE(DiskWait::AdmitWrite()) << "not within any handler";
-      engine::CommitBurst burst;
-      engine::CommitBurst::TakeOver(committer);
-      relay.WakeAfterTurn(burst);
-    });
-    committer.hangs.get_future().wait();
-    relay.Post([&committer] {
-      committer.recovers.set_value();
-      EXPECT_FALSE(DiskWait::AdmitWrite());
-      committer.events += "served ";  // the writer waits for this handler's end
-    });
-    EXPECT_EQ(committer.ended.get_future().get(), "served written");
-  }
 }
 
 }  // namespace

@@ -3,7 +3,6 @@
 
 #include <utility>
 
-#include "protocol/base/disk_wait.h"
 #include "protocol/base/unmap.h"
 
 namespace gneiss::server {
@@ -14,8 +13,6 @@ EventLoop::EventLoop(std::string name)
 void EventLoop::Start() {
   worker_.Start([this] {
     UnmapInBackgroundForThisThread();  // a response may be the last to hold a deleted file
-    DiskWait::Observer never_writes;   // but see CommitRelay
-    const DiskWait::Observation observation(never_writes);
     context_.run();
   });
 }
