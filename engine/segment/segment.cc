@@ -316,15 +316,14 @@ void Segment::BeginSync() {
   file->RangeSync(begin, end - begin, rocksdb::IOOptions(), nullptr).PermitUncheckedError();
 }
 
-void Segment::StartWriteback(std::uint64_t unit) {
+void Segment::StartWriteback() {
   SegmentDirectory::WritableFile file;
   std::uint64_t begin = 0, end = 0;
   {
     const MutexLock lock(mutex_);
     begin = std::max(synced_, written_back_);
-    end = in_file_ - (in_file_ % unit);
-    // Small units keep appends from waiting for locked pages, which those to a tail never do.
-    if (writable_ == nullptr || end <= begin || (is_journaled_ && unit < kWritebackBytes)) return;
+    end = in_file_ - (in_file_ % kWritebackBytes);
+    if (writable_ == nullptr || end <= begin) return;
     file = writable_;
     written_back_ = end;
   }

@@ -119,7 +119,7 @@ class Segment {
   // The same in whole units, so that the page which the next append needs is not locked. It waits
   // while the disk's queue is full. The next Sync reports a failure.
   static constexpr std::uint64_t kWritebackBytes = std::uint64_t{512} << 10;
-  void StartWriteback(std::uint64_t unit = kWritebackBytes) EXCLUDES(mutex_);
+  void StartWriteback() EXCLUDES(mutex_);
 
   // Makes it a whole SST, fsynced, under its final name. After a failure it is as before.
   // REQUIRES: nothing is appended any more.

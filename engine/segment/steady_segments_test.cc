@@ -151,23 +151,6 @@ TEST_F(SteadySegmentsTest, ItIsIndexedOnceThatIsWorthIt) {
   EXPECT_EQ(Newest()->unindexed_bytes(), 0U);
 }
 
-TEST_F(SteadySegmentsTest, WritebackLeavesOutTheLastPage) {
-  Trickle(10);
-  WriteBehindSteady({Partition()});
-  EXPECT_EQ(disk().segment_writeback_bytes(), 0U);
-  Trickle(7);
-  WriteBehindSteady({Partition()});
-  WriteBehindSteady({Partition()});
-  // The store's own indexer may have taken the range, and be about to write it.
-  EXPECT_TRUE(testing::ComesTrue([&] { return disk().segment_writeback_bytes() > 0; }));
-  EXPECT_EQ(disk().segment_writeback_bytes(), kSteadyWritebackBytes);
-}
-
-TEST_F(SteadySegmentsTest, TheStoreStartsWritebackByItself) {
-  Trickle(17);
-  EXPECT_TRUE(testing::ComesTrue([&] { return disk().segment_writeback_bytes() > 0; }));
-}
-
 TEST_F(SteadySegmentsTest, TheScanSkipsASegmentOnlyWhileItGetsAppends) {
   Trickle(10);
   const auto bytes_read = [&](milliseconds idle_min) {

@@ -91,12 +91,6 @@ Status IndexSteady(const std::vector<std::shared_ptr<Family>>& families) {
   return IndexPartitions(partitions, 1, [] { return true; });
 }
 
-void WriteBehindSteady(const std::vector<std::shared_ptr<Family>>& families) {
-  for (const UnindexedPartition& partition : ListUnindexedSteady(families)) {
-    for (const auto& segment : *partition.segments) segment->StartWriteback(kSteadyWritebackBytes);
-  }
-}
-
 void WriteBehind(const std::vector<std::shared_ptr<Family>>& families) {
   for (const UnindexedPartition& partition : ListUnindexed(families)) {
     for (const auto& segment : *partition.segments) segment->StartWriteback();

@@ -39,12 +39,6 @@ class PartitionRotation {
 // or whose fsync would hold up writers.
 Status IndexSteady(const std::vector<std::shared_ptr<Family>>& families);
 
-// Starts the writeback of steady partitions. Otherwise a sync of the file system queues them all at
-// once, and an append waits for a page that the kernel has locked meanwhile.
-inline constexpr std::chrono::seconds kSteadyWritebackPeriod{4};
-inline constexpr std::uint64_t kSteadyWritebackBytes = std::uint64_t{32} << 10;
-void WriteBehindSteady(const std::vector<std::shared_ptr<Family>>& families);
-
 // Starts the writeback of all segments. With few dirty pages, an fsync or the kernel's own
 // writeback holds up appends only briefly.
 void WriteBehind(const std::vector<std::shared_ptr<Family>>& families);

@@ -147,24 +147,21 @@ void SegmentSealer::RunIndexer() {
   constexpr std::chrono::milliseconds kBusyPause{20};
   PartitionRotation steady(SteadyRate::kChecksPerWindow * options_.look_interval,
                            Clock::System().Now());
-  PartitionRotation writeback(kSteadyWritebackPeriod, Clock::System().Now());
   for (bool is_needed = false; indexer_.Sleep(is_needed ? kBusyPause : kPause);) {
     const bool is_writable = committer_.health().has_value();
     directory_->SetUnindexedShared(is_writable);
     is_needed = is_writable && directory_->needs_indexing();
-    Families families, to_write_back;
+    Families families;
     {
       const MutexLock lock(mutex_);
       is_indexing_ = !families_.empty();
       if (!is_indexing_) break;
       if (!is_writable) continue;
       families = is_needed ? families_ : steady.TakeDue(families_, Clock::System().Now());
-      if (!is_needed) to_write_back = writeback.TakeDue(families_, Clock::System().Now());
       woken_ |= is_needed;
       if (is_needed) wake_.NotifyAll();
     }
     if (!is_needed) {
-      WriteBehindSteady(to_write_back);
       if (disk_ == nullptr || !disk_->low()) Report(Tell(IndexSteady(families)));
       continue;
     }
