@@ -186,8 +186,11 @@ struct AppendTerms {
   // Of a transaction marker: from 2 on it carries the epoch that its producer goes on with
   // (KIP-890), which is higher than that of the transaction.
   std::int16_t transaction_version = 0;
-  bool sync = false;             // waits for an fsync, whatever flush.messages says
-  bool may_skip_sync = false;    // its producer has not asked for acks=all
+  bool sync = false;           // waits for an fsync, whatever flush.messages says
+  bool may_skip_sync = false;  // its producer has not asked for acks=all
+  // Is answered before its fsync if it goes into the WAL. The fsync follows soon, and no later
+  // synced batch of a transaction in this store reaches the disk without this batch.
+  bool defers_sync = false;
   PreparedKeys* keys = nullptr;  // used only during the call
 };
 

@@ -41,6 +41,7 @@ constexpr std::int64_t kProducerCheckIntervalMs = 600'000;
 // their number has doubled, from this many on.
 constexpr std::size_t kProducersBeforeEarlyCheck = 10'000;
 constexpr std::int64_t kArrivalStoreIntervalMs = 60'000;
+constexpr std::chrono::milliseconds kDeferredSyncMax{100};
 
 }  // namespace
 
@@ -275,9 +276,12 @@ void ReplicaLog::ScheduleSync(const records::BatchHeader& header, const AppendTe
                               Commit& commit) {
   unsynced_records_ += std::int64_t{header.last_offset_delta} + 1;
   const bool may_skip = terms.may_skip_sync && !header.is_transactional();
-  if (terms.sync || (config_.syncs_appends && !may_skip) ||
-      unsynced_records_ >= config_.flush_messages ||
-      HasSyncHeader(options_.tp.topic, commit.batch->records.text())) {
+  if (terms.defers_sync && config_.syncs_appends) {
+    commit.defers_sync = true;
+    commit.sync_by = options_.clock->Now() + kDeferredSyncMax;
+  } else if (terms.sync || terms.defers_sync || (config_.syncs_appends && !may_skip) ||
+             unsynced_records_ >= config_.flush_messages ||
+             HasSyncHeader(options_.tp.topic, commit.batch->records.text())) {
     commit.sync = true;
     unsynced_records_ = 0;
   } else if (config_.flush_ms < std::numeric_limits<std::int32_t>::max()) {

@@ -52,7 +52,8 @@ Result<LogMove::Held> LogMove::HoldWrites(const std::shared_ptr<Store>& next,
     }
     if (log_->cuts_ != cuts_) return Fail(Errc::kWouldBlock, "the log was truncated concurrently");
     if (!log_->moving_.noted_facts) return Fail(Errc::kWouldBlock, "its store has lost writes");
-    Commit last;  // of nothing: done when all before it is
+    Commit last;       // of nothing: done when all before it is
+    last.sync = true;  // a deferred fsync must not be overtaken by a write to the next store
     GNEISS_ASSIGN_OR_RETURN(last.admission, log_->committer().Admit(0));
     std::promise<Status> promise;
     written = promise.get_future();

@@ -88,6 +88,7 @@ struct Commit {
   bool sync = false;            // completes only after an fsync
   bool syncs_segments = false;  // with `sync` and no batch: also of the segments of `family`
   std::optional<TimePoint> sync_by{};  // an fsync is due by then, but nobody waits for it
+  bool defers_sync = false;            // with `sync_by`; see AppendTerms
   // Runs once, in the order of Enqueue: on the thread that writes, or for a batch on one that
   // fsyncs. Must not block.
   std::move_only_function<void(const Status&)> done;

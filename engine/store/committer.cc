@@ -435,7 +435,8 @@ rocksdb::Status Committer::Write(std::vector<Commit>& group) {
 
 // The segments first: what RocksDB's log has cannot be taken back.
 rocksdb::Status Committer::WriteAndPublish() {
-  rocksdb::Status written = segments_.Write();
+  rocksdb::Status written = segments_.follows_deferred() ? SyncLog() : rocksdb::Status::OK();
+  if (written.ok()) written = segments_.Write();
   if (written.ok() && !batch_.empty()) {
     if (batch_.has_records()) memory_wait_.Wait([this] { return IsAwaited(); });
     written = state_->db().Write(rocksdb::WriteOptions(), &batch_.writes());
@@ -447,15 +448,17 @@ rocksdb::Status Committer::WriteAndPublish() {
   return written;
 }
 
+rocksdb::Status Committer::SyncLog() {
+  const rocksdb::Status synced = state_->db().SyncWAL();
+  if (!synced.ok()) rocks_is_sound_ = false;
+  return synced;
+}
+
 rocksdb::Status Committer::SyncGroup(bool sync_log) {
   segments_.BeginSync([this] { return AddWait(); });
   if (!sync_log) return rocksdb::Status::OK();
-  const rocksdb::Status synced = state_->db().SyncWAL();
-  if (synced.ok()) {
-    segments_.LogSynced();
-  } else {
-    rocks_is_sound_ = false;
-  }
+  const rocksdb::Status synced = SyncLog();
+  if (synced.ok()) segments_.LogSynced();
   return synced;
 }
 
@@ -685,12 +688,10 @@ void Committer::SyncWal() {
   bool synced = false;
   if (health()) {
     GNEISS_FAULT_POINT("commit.before_sync");
-    rocksdb::Status status = state_->db().SyncWAL();
+    rocksdb::Status status = SyncLog();
     if (status.ok()) {
       segments_.LogSynced();
       status = segments_.SyncDue();
-    } else {
-      rocks_is_sound_ = false;
     }
     synced = status.ok();
     if (!synced) Refuse(status);

@@ -147,6 +147,7 @@ class Committer final : private CommitBurst::Sleeper {
   bool BuildBatch(std::vector<Commit>& group, rocksdb::Status& status) EXCLUDES(mutex_);
   void PutBack(std::vector<Commit>& group, std::size_t from) EXCLUDES(mutex_);
   rocksdb::Status WriteAndPublish() EXCLUDES(mutex_);
+  rocksdb::Status SyncLog();
   rocksdb::Status SyncGroup(bool sync_log) EXCLUDES(mutex_);
   struct InFlight;
   // The group that is being written completes only after the result has been called.

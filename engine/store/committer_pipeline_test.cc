@@ -6,6 +6,7 @@
 
 #include "engine/testing/comes_true.h"
 #include "engine/testing/journal_fixture.h"
+#include "engine/testing/manual_clock.h"
 
 namespace gneiss::engine {
 namespace {
@@ -94,6 +95,60 @@ TEST_F(CommitterPipelineTest, TheWalIsFsyncedAtTheSameTime) {
   held->has_begun.acquire();
   wal_synced->acquire();
   EXPECT_FALSE(IsReady(answer));
+  held->may_end.release();
+  EXPECT_TRUE(answer.get());
+}
+
+class DeferredSyncTest : public CommitterPipelineTest {
+ protected:
+  DeferredSyncTest() {
+    engine_options_.clock = &clock_;  // the deferred fsync never becomes due by itself
+    Reopen();
+    OpenState();
+    EXPECT_TRUE(Defer("makes the column family").get());
+    Write(2);
+  }
+  ~DeferredSyncTest() override {
+    state_.reset();
+    Close();
+  }
+
+  void OpenState() {
+    const LogConfig config{.retention_ms = -1, .syncs_appends = true};
+    state_ = engine_->OpenPartition({"state", PartitionId(0)}, state_id_, config).value();
+  }
+  Answer Defer(const std::string& value) {
+    std::promise<Result<AppendResult>> promise;
+    Answer answer = promise.get_future();
+    state_->Append(testing::BatchOf({value}), {.defers_sync = true},
+                   [promise = std::move(promise)](Result<AppendResult> result) mutable {
+                     promise.set_value(std::move(result));
+                   });
+    return answer;
+  }
+
+  testing::ManualClock clock_;
+  const Uuid state_id_ = Uuid::Random();
+  std::shared_ptr<PartitionLog> state_;
+};
+
+TEST_F(DeferredSyncTest, ItIsAnsweredFirstAndFsyncedSoon) {
+  const auto held = HoldNextSync(On::kWal);
+  ASSERT_TRUE(Defer("added").get());
+  clock_.Advance(100);
+  held->has_begun.acquire();
+  held->may_end.release();
+}
+
+TEST_F(DeferredSyncTest, ATransactionsBatchEntersASegmentOnlyAfterIt) {
+  ASSERT_TRUE(Defer("added").get());
+  const auto segment = Partition()->segments().segments()->back();
+  const std::size_t before = segment->batches();
+  const auto held = HoldNextSync(On::kWal);
+  Answer answer = StartAppend(
+      testing::BatchOf({"a"}, {.producer_id = 8, .sequence = 0, .transactional = true}));
+  held->has_begun.acquire();
+  EXPECT_EQ(segment->batches(), before);
   held->may_end.release();
   EXPECT_TRUE(answer.get());
 }

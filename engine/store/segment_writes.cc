@@ -64,6 +64,8 @@ bool SegmentWrites::Take(Commit& commit, TimePoint now, std::vector<format::Stat
   }
   const Commit::Batch& batch = *commit.batch;
   has_batch_ = true;
+  if (commit.defers_sync && !list.StayInLog()) commit.sync = true;
+  has_deferred_ = has_deferred_ || commit.defers_sync;
   std::optional<format::PartitionRef> begins;
   const bool is_steady = BecomesSteady(list, commit, now);
   if (!list.segmented()) {
@@ -91,6 +93,7 @@ bool SegmentWrites::Take(Commit& commit, TimePoint now, std::vector<format::Stat
                            .records = batch.records.view()});
   share.bytes += share.batches.back().bytes();
   if (commit.sync && !std::exchange(share.is_awaited, true)) awaited_.push_back(family);
+  if (has_deferred_ && commit.sync && batch.is_transactional()) follows_deferred_ = true;
   if (commit.sync_by && std::ranges::find(due_, family) == due_.end()) due_.push_back(family);
   TakeFacts(commit, share);
   return true;

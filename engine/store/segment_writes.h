@@ -69,7 +69,10 @@ class SegmentWrites {
   // RocksDB's log says which partitions are segmented: nothing that was promised of a segment holds
   // before that is fsynced.
   bool needs_log_sync() const { return needs_log_sync_; }
-  void LogSynced() { needs_log_sync_ = false; }
+  // Whether the WAL has to be fsynced before Write: it has a batch whose fsync was deferred, and
+  // the group has a batch of a transaction for a segment.
+  bool follows_deferred() const { return follows_deferred_; }
+  void LogSynced() { needs_log_sync_ = has_deferred_ = follows_deferred_ = false; }
 
   // Fsyncs what was written with Commit::sync_by.
   rocksdb::Status SyncDue();
@@ -118,6 +121,7 @@ class SegmentWrites {
   std::vector<std::shared_ptr<Family>> due_;      // the same, by Commit::sync_by
   std::size_t bytes_ = 0;
   bool needs_log_sync_ = false;
+  bool has_deferred_ = false, follows_deferred_ = false;
   bool has_batch_ = false;  // the group, for a segment or not
   Worker syncer_{"segment-sync", {.idle_max = std::chrono::seconds(10)}};
 };
