@@ -45,9 +45,43 @@ class StandaloneTest(DefaultsCase):
         found = self.call("OffsetFetch", 7, GroupId="billing", Topics=ASKED, RequireStable=True)
         self.assertEqual(found["Topics"][0]["Partitions"][0]["CommittedOffset"], 1)
 
+    def test_a_transaction_goes_on_after_a_cut_behind_each_of_its_requests(self) -> None:
+        for key_type in (0, 1):
+            self.call("FindCoordinator", 2, Key="payer", KeyType=key_type)
+        producer = RawProducer(self.call, "payer")
+        producer.begin("orders")
+        producer.send_offset("billing", "orders", 0)
+        producer.end(commits=True)
+        producer.begin("orders")
+        self.restart()
+        producer.send("orders", NewRecord(None, b"paid"))
+        self.call("AddOffsetsToTxn", 3, GroupId="billing", **producer.ids)
+        self.restart()
+        topics = [{"Name": "orders", "Partitions": [{"CommittedOffset": 1}]}]
+        self.call("TxnOffsetCommit", 2, GroupId="billing", Topics=topics, **producer.ids)
+        producer.end(commits=True, awaits_markers=False)
+        self.restart()
+        self.await_equal(lambda: self.read("orders"), [b"first", b"paid"])
+        found = self.call("OffsetFetch", 7, GroupId="billing", Topics=ASKED, RequireStable=True)
+        self.assertEqual(found["Topics"][0]["Partitions"][0]["CommittedOffset"], 1)
+
 
 class ClusterTest(StandaloneTest):
     size = 3
+
+
+class SharedFsyncTest(DefaultsCase):
+    def test_adding_to_a_transaction_waits_for_no_fsync(self) -> None:
+        self.deploy(has_faulty_disks=True)
+        self.create("orders")
+        self.call("FindCoordinator", 2, Key="payer", KeyType=1)
+        self.write("orders", [b"first"])
+        producer = RawProducer(self.call, "payer")
+        with self.deployment.disks[self.nodes[0]].being(State.FSYNCS_HUNG):
+            producer.begin("orders")
+        producer.send("orders", NewRecord(None, b"paid"))
+        producer.end(commits=True, awaits_markers=False)
+        self.assertEqual(list_offset(self.call, "orders"), 3)
 
 
 class OptOutTest(DefaultsCase):

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -57,6 +58,7 @@ class FakePartitionLog : public engine::PartitionLog {
   enum class Appends { kRefused, kTaken, kHeld };
   void SetAppends(Appends appends) { appends_ = appends; }
   std::size_t held_appends() const { return held_.size(); }
+  int syncs() const { return syncs_; }
   // Ends the oldest append that is held. REQUIRES: there is one.
   void FinishAppend(Status status = {}) {
     Held held = std::move(held_.front());
@@ -138,7 +140,10 @@ class FakePartitionLog : public engine::PartitionLog {
   void AppendMirrored(LeaderEpoch, std::vector<SharedBytes>, FetchedDone done) override {
     done(Fail(Errc::kNotLeader, "the log is not mirrored"));
   }
-  void Sync(std::move_only_function<void(Status)> done) override { done({}); }
+  void Sync(std::move_only_function<void(Status)> done) override {
+    ++syncs_;
+    done({});
+  }
   void KeepFrom(Offset) override {}
   void Truncate(LeaderEpoch as, Offset to, FetchedDone done) override {
     if (!FollowsIn(as)) return done(Fail(Errc::kNotLeader, "it does not follow"));
@@ -319,6 +324,7 @@ class FakePartitionLog : public engine::PartitionLog {
   std::vector<engine::AbortedTransaction> aborted_;
   std::map<LeaderEpoch, Offset> epoch_ends_;
   mutable int reads_ = 0;
+  std::atomic<int> syncs_ = 0;
 };
 
 }  // namespace gneiss::server::testing

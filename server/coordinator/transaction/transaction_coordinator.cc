@@ -110,6 +110,8 @@ TransactionShard::Parts TransactionCoordinator::PartsOfShard(
     Runtime::FindPartition find_partition) {
   const auto sync =
       std::make_shared<TransactionSync>(parts_.config, parts_.metadata, parts_.partitions);
+  decltype(TransactionShard::Parts::shares_wal) shares_wal;
+  if (!parts_.config.quorum) shares_wal = std::bind_front(&TransactionSync::SharesWal, sync);
   return {.clock = parts_.clock,
           .partition = std::move(find_partition),
           .cluster_version = [this] { return cluster_version_.load(); },
@@ -135,7 +137,8 @@ TransactionShard::Parts TransactionCoordinator::PartsOfShard(
                                           std::move(completion), std::move(answer)));
               },
           .needs_sync = std::bind_front(&TransactionSync::IsNeeded, sync),
-          .sync = std::bind_front(&TransactionSync::Sync, sync)};
+          .sync = std::bind_front(&TransactionSync::Sync, sync),
+          .shares_wal = std::move(shares_wal)};
 }
 
 TransactionCoordinator::Runtime::Loader TransactionCoordinator::MakeLoader(const ShardPtr& shard) {
@@ -267,6 +270,11 @@ std::vector<ErrorCode> TransactionCoordinator::Verify(
   return route.shard->Verify(transactional_id, caller, partitions);
 }
 
+bool TransactionCoordinator::MayLackPartitions(const std::string& transactional_id) const {
+  const ShardPtr shard = RouteTo(transactional_id).shard;
+  return shard != nullptr && shard->MayLackPartitions(transactional_id);
+}
+
 asio::awaitable<std::vector<ErrorCode>> TransactionCoordinator::AddOrVerifyPartitions(
     std::string transactional_id, ProducerIdentity caller, std::vector<TopicPartition> partitions,
     Admission admission) {
@@ -277,7 +285,16 @@ asio::awaitable<std::vector<ErrorCode>> TransactionCoordinator::AddOrVerifyParti
     codes = co_await parts_.others->AddOrVerifyPartitions(*elsewhere, std::move(transactional_id),
                                                           caller, std::move(partitions), admission);
   } else if (admission == Admission::kVerify) {
-    codes = Verify(transactional_id, caller, partitions);
+    const ShardPtr shard = RouteTo(transactional_id).shard;
+    if (shard != nullptr && shard->MayLackPartitions(transactional_id)) {
+      auto start = [&](auto done) {
+        shard->RestorePartitions(transactional_id, caller, partitions, std::move(done));
+      };
+      const ProducerAnswer answer = co_await AwaitCallback<ProducerAnswer>(std::move(start));
+      codes.assign(partitions.size(), answer.error);
+    } else {
+      codes = Verify(transactional_id, caller, partitions);
+    }
   } else {
     const std::size_t count = partitions.size();
     const ErrorCode error = co_await AddPartitions(std::move(transactional_id), caller,

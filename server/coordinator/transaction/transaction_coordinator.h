@@ -94,6 +94,10 @@ class TransactionCoordinator {
   std::vector<ErrorCode> Verify(const std::string& transactional_id, const ProducerIdentity& caller,
                                 const std::vector<TopicPartition>& partitions) const;
 
+  // Whether a power cut may have taken partitions from the producer's transaction. kVerify then
+  // adds them again, so it must not be skipped.
+  bool MayLackPartitions(const std::string& transactional_id) const;
+
   // For partitions, before they take what belongs to a transaction; one code for each. kNone: it
   // is part of the open transaction, and will be told how that ends. Another broker is asked if the
   // id is served there.

@@ -18,7 +18,8 @@
 //  2. Store appends the new state to __transaction_state. It counts only when that is written:
 //     the next coordinator knows nothing else.
 //  3. The producer is answered. For an end that is before any partition has its marker, for the
-//     decision is on disk and whoever loads it carries it out.
+//     decision is on disk and whoever loads it carries it out. A decision that shares the fsync
+//     of the markers is answered after them.
 //  4. Settle has the markers written, again and again until all partitions have them, and then
 //     takes up the calls that have waited.
 //
@@ -60,6 +61,7 @@ void TransactionShard::Start(Snapshots stored, std::move_only_function<void()> s
       auto& [id, snapshot] = *next;
       const auto entry =
           entries_.emplace(id, Entry{.transaction = Transaction(std::move(snapshot))}).first;
+      if (parts_.shares_wal) entry->second.transaction.NoteMayLackPartitions();
       if (entry->second.transaction.is_prepared()) unsettled_.insert(id);
       Settle(entry, deliveries);
     }
@@ -79,6 +81,8 @@ void TransactionShard::Close(ErrorCode error) {
     mode_ = Mode::kClosed;
     closed_error_ = error;
     for (auto& [id, entry] : entries_) {
+      if (entry.unsynced_decision)
+        deliveries.push_back(std::bind_front(std::move(entry.unsynced_decision), error));
       for (Call& call : entry.waiting) {
         deliveries.push_back(
             [answer = std::move(call.answer), error]() mutable { answer({.error = error}); });
@@ -125,6 +129,7 @@ void TransactionShard::AddPartitions(std::string transactional_id, const Produce
                                      std::vector<TopicPartition> partitions, std::int16_t version,
                                      Answer<ProducerAnswer> answer, WhileBusy busy) {
   Call call = NewCall(std::move(transactional_id), std::move(answer));
+  call.may_defer_sync = true;
   if (busy == WhileBusy::kGiveUp) call.waits_until = TimePoint::min();
   call.make = [caller, version, partitions = std::move(partitions)](
                   Transaction& transaction, const TransactionContext& context) {
@@ -133,10 +138,28 @@ void TransactionShard::AddPartitions(std::string transactional_id, const Produce
   Make(std::move(call));
 }
 
+// No request from before the start can still arrive, and the producer has ended no transaction
+// since. So this one belongs to the present transaction.
+void TransactionShard::RestorePartitions(std::string transactional_id,
+                                         const ProducerIdentity& caller,
+                                         std::vector<TopicPartition> partitions,
+                                         Answer<ProducerAnswer> answer) {
+  Call call = NewCall(std::move(transactional_id), std::move(answer));
+  call.make = [caller, partitions = std::move(partitions)](
+                  Transaction& transaction, const TransactionContext& context) -> TransactionStep {
+    // It has ended meanwhile. The client's retry is verified.
+    if (!transaction.may_lack_partitions())
+      return {.answer = {.error = ErrorCode::kCoordinatorLoadInProgress}};
+    return transaction.AddPartitions(caller, partitions, kTransactionV0, context);
+  };
+  Make(std::move(call));
+}
+
 void TransactionShard::End(std::string transactional_id, const ProducerIdentity& caller,
                            TransactionResult result, std::int16_t version,
                            Answer<ProducerAnswer> answer) {
   Call call = NewCall(std::move(transactional_id), std::move(answer));
+  call.may_defer_sync = true;
   call.make = [caller, result, version](Transaction& transaction,
                                         const TransactionContext& context) {
     return transaction.End(caller, result, version, context);
@@ -198,7 +221,7 @@ void TransactionShard::MakeLocked(Call call, Deliveries& out) {
            result = step.answer](ErrorCode failure) mutable {
             answer(failure == ErrorCode::kNone ? result : ProducerAnswer{.error = failure});
           },
-          out);
+          out, call.may_defer_sync);
       break;
     case TransactionStep::Next::kAnswer:
       if (step.answer.error == ErrorCode::kConcurrentTransactions &&
@@ -255,6 +278,14 @@ std::vector<ErrorCode> TransactionShard::Verify(
   }
   if (error == ErrorCode::kNone) error = ErrorCode::kInvalidProducerIdMapping;
   return std::vector<ErrorCode>(partitions.size(), error);
+}
+
+bool TransactionShard::MayLackPartitions(const std::string& transactional_id) const {
+  if (!parts_.shares_wal) return false;
+  const MutexLock lock(mutex_);
+  const auto entry = entries_.find(transactional_id);
+  return mode_ == Mode::kLoading ||
+         (entry != entries_.end() && entry->second.transaction.may_lack_partitions());
 }
 
 // --- what people and metrics see ---

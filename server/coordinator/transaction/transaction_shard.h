@@ -77,6 +77,9 @@ class TransactionShard : public std::enable_shared_from_this<TransactionShard> {
     std::function<bool(const std::set<TopicPartition>&)> needs_sync =
         [](const std::set<TopicPartition>&) { return false; };
     std::function<void(const std::set<TopicPartition>&, Answer<Status>)> sync{};
+    // Set only on a standalone broker. Where it holds, a producer's transition shares the fsync of
+    // the batch or the markers that follow it.
+    std::function<bool(const Partition&, const std::set<TopicPartition>&)> shares_wal{};
   };
   struct Settings {
     std::chrono::milliseconds wait_max{100};
@@ -115,6 +118,10 @@ class TransactionShard : public std::enable_shared_from_this<TransactionShard> {
   std::vector<ErrorCode> Verify(const std::string& transactional_id, const ProducerIdentity& caller,
                                 const std::vector<TopicPartition>& partitions) const
       EXCLUDES(mutex_);
+  // While Transaction::may_lack_partitions, RestorePartitions takes the place of Verify.
+  bool MayLackPartitions(const std::string& transactional_id) const EXCLUDES(mutex_);
+  void RestorePartitions(std::string transactional_id, const ProducerIdentity& caller,
+                         std::vector<TopicPartition> partitions, Answer<ProducerAnswer> answer);
 
   TransactionDescription Describe(const std::string& transactional_id) const EXCLUDES(mutex_);
   TransactionList List() const EXCLUDES(mutex_);
@@ -134,6 +141,8 @@ class TransactionShard : public std::enable_shared_from_this<TransactionShard> {
  private:
   enum class Mode { kLoading, kServing, kClosed };
   using Deliveries = std::vector<std::move_only_function<void()>>;
+  // What becomes of a write, as clients are told it.
+  using Written = std::move_only_function<void(ErrorCode)>;
 
   // A call on its way. It may be made several times: when what it waits for has ended, and when it
   // has got a producer id.
@@ -143,6 +152,7 @@ class TransactionShard : public std::enable_shared_from_this<TransactionShard> {
     Answer<ProducerAnswer> answer;
     TimePoint waits_until{};
     bool may_be_new = false;  // an id that is not known is made
+    bool may_defer_sync = false;
     std::optional<ProducerId> fresh_id{};
   };
   struct Entry {
@@ -155,11 +165,11 @@ class TransactionShard : public std::enable_shared_from_this<TransactionShard> {
     std::optional<TimePoint> wake{};           // its entry in deadlines_
     StateCharge<StateKind::kTransactions> charge{};
     bool syncs_markers = false;
+    Written unsynced_decision{};  // answers an EndTxn whose record shares the markers' fsync
   };
   using Entries = std::map<std::string, Entry, std::less<>>;
 
-  // What becomes of a write, as clients are told it.
-  using Written = std::move_only_function<void(ErrorCode)>;
+  struct Write;
   struct Ending;
 
   ErrorCode CheckServing() const REQUIRES(mutex_);
@@ -174,12 +184,12 @@ class TransactionShard : public std::enable_shared_from_this<TransactionShard> {
   void GetProducerId(Call call) EXCLUDES(mutex_);
 
   // Writes what is pending of these ids, as one batch.
-  void Store(const std::vector<std::string>& transactional_ids, Written done, Deliveries& out)
-      REQUIRES(mutex_);
-  void Append(const std::vector<CoordinatorRecord>& records, bool sync,
-              std::move_only_function<void(Status)> done) EXCLUDES(mutex_);
-  void EndStore(const std::vector<std::string>& transactional_ids, const Status& status,
-                Written done) EXCLUDES(mutex_);
+  void Store(const std::vector<std::string>& transactional_ids, Written done, Deliveries& out,
+             bool may_defer_sync = false) REQUIRES(mutex_);
+  void Append(Write write) EXCLUDES(mutex_);
+  void EndAppend(Write write, const Partition& partition, const Status& status) EXCLUDES(mutex_);
+  void EndStore(Write write, const Status& status) EXCLUDES(mutex_);
+  void AnswerWhenSynced(Written answer) const EXCLUDES(mutex_);
   // Goes on with an id of which nothing is pending any more.
   void Settle(Entries::iterator entry, Deliveries& out) REQUIRES(mutex_);
   void TellSettled(Deliveries& out) REQUIRES(mutex_);

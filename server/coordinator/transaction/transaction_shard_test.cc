@@ -73,6 +73,91 @@ TEST_F(TransactionShardTest, ASyncedAbortFsyncsTheDecisionAndTheMarkers) {
   EXPECT_TRUE(TakeEnding().marker.sync);
 }
 
+class SharedWalTest : public TransactionShardTest {
+ protected:
+  SharedWalTest() {
+    shares_wal_ = [this](const auto&...) { return is_in_one_store_; };
+    Restart();
+  }
+  ErrorCode Restore(const ProducerIdentity& caller) {
+    const Answered answered = std::make_shared<std::optional<ProducerAnswer>>();
+    shard_->RestorePartitions("t", caller, {synced_}, Into(answered));
+    return answered->value().error;
+  }
+
+  const TopicPartition synced_{"synced", PartitionId(0)};
+  bool is_in_one_store_ = true;
+};
+
+TEST_F(SharedWalTest, OnlyTheMarkersAreFsyncedAndTheEndIsAnsweredAfterThem) {
+  const ProducerIdentity producer = Begin("t", {synced_});
+  EXPECT_FALSE(IsLastBatchSynced());
+  const Answered ended = End("t", producer, kCommit);
+  finish_sync_({});
+  EXPECT_FALSE(IsLastBatchSynced());
+  EXPECT_FALSE(ended->has_value());
+  EXPECT_TRUE(endings_.front().marker.sync);
+  FinishEnding();
+  EXPECT_EQ(ended->value().producer, (ProducerIdentity{producer.id, 1}));
+  EXPECT_EQ(log_->syncs(), 0);
+}
+
+TEST_F(SharedWalTest, ADecisionWhoseMarkersFailGetsItsOwnFsync) {
+  const Answered ended = End("t", Begin("t", {synced_}), kAbort);
+  RefuseEnding({ErrorCode::kKafkaStorageError, ErrorCode::kNotEnoughReplicas});
+  EXPECT_EQ(log_->syncs(), 1);
+  EXPECT_EQ(ended->value().error, ErrorCode::kNone);
+}
+
+TEST_F(SharedWalTest, ClosingAnswersADecisionThatIsNotDurable) {
+  const Answered ended = End("t", Begin("t", {synced_}), kAbort);
+  shard_->Close(ErrorCode::kNotCoordinator);
+  EXPECT_EQ(ended->value().error, ErrorCode::kNotCoordinator);
+}
+
+TEST_F(SharedWalTest, APartitionInAnotherStoreWaitsForTheFsync) {
+  const ProducerIdentity producer = (**Init("t")).producer;
+  SetAppends(Appends::kHeld);
+  const Answered added = Add("t", producer, {synced_});
+  is_in_one_store_ = false;
+  log_->FinishAppend();
+  EXPECT_EQ(log_->syncs(), 1);
+  EXPECT_EQ(added->value().error, ErrorCode::kNone);
+  SetAppends(Appends::kTaken);
+  EXPECT_EQ(End("t", producer, kAbort)->value().error, ErrorCode::kNone);
+  EXPECT_TRUE(IsLastBatchSynced());
+}
+
+TEST_F(SharedWalTest, AnAbortByTheCoordinatorIsFsynced) {
+  Begin("t", {synced_});
+  Init("t");
+  EXPECT_TRUE(IsLastBatchSynced());
+}
+
+TEST_F(SharedWalTest, OnlyTheFirstTransactionAfterAStartGetsItsPartitionsBack) {
+  const ProducerIdentity producer = (**Init("t")).producer;
+  EXPECT_FALSE(shard_->MayLackPartitions("t"));
+  Restart();
+  EXPECT_TRUE(shard_->MayLackPartitions("t"));
+  EXPECT_EQ(Restore({producer.id, 7}), ErrorCode::kProducerFenced);
+  EXPECT_EQ(Restore(producer), ErrorCode::kNone);
+  EXPECT_THAT(shard_->Describe("t").state.partitions, ElementsAre(synced_));
+  End("t", producer, kAbort, kTransactionV0);
+  FinishEnding();
+  EXPECT_FALSE(shard_->MayLackPartitions("t"));
+  EXPECT_EQ(Restore(producer), ErrorCode::kCoordinatorLoadInProgress);
+  EXPECT_EQ(PhaseOf("t"), kCompleteAbort);
+}
+
+TEST_F(SharedWalTest, ABatchDoesNotRestoreATransactionThatWasLostAndThenAborted) {
+  const ProducerIdentity producer = Begin("t", {synced_});
+  End("t", producer, kAbort, kTransactionV0);
+  FinishEnding();
+  Restart();
+  EXPECT_EQ(End("t", producer, kAbort, kTransactionV0)->value().error, ErrorCode::kNone);
+  EXPECT_EQ(Restore(producer), ErrorCode::kCoordinatorLoadInProgress);
+}
+
 TEST_F(TransactionShardTest, OnlyInitMakesAnId) {
   EXPECT_EQ((**Add("t", {ProducerId(1), 0}, {kOrders0})).error,
             ErrorCode::kInvalidProducerIdMapping);

@@ -24,60 +24,81 @@ constexpr std::chrono::milliseconds kTogetherMax{1000};
 
 // --- transitions ---
 
+struct TransactionShard::Write {
+  std::vector<std::string> transactional_ids;
+  Written done;
+  std::vector<CoordinatorRecord> records{};
+  std::set<TopicPartition> partitions{};  // of the transactions that need an fsync
+  bool commits = false;                   // their records must be durable before the decision is
+  bool defers_sync = false;
+};
+
 void TransactionShard::Store(const std::vector<std::string>& transactional_ids, Written done,
-                             Deliveries& out) {
+                             Deliveries& out, bool may_defer_sync) {
   const std::int16_t version = parts_.cluster_version();
-  std::vector<CoordinatorRecord> records;
+  Write write{transactional_ids, std::move(done)};
   Status encoded;
-  bool sync = false;
-  std::set<TopicPartition> committed;  // their records must be durable before the decision is
   for (const std::string& id : transactional_ids) {
     const TransactionSnapshot& pending = *entries_.find(id)->second.transaction.pending();
-    sync = sync || parts_.needs_sync(pending.partitions);
-    if (sync && pending.phase == TransactionPhase::kPrepareCommit)
-      committed.insert(pending.partitions.begin(), pending.partitions.end());
+    if (parts_.needs_sync(pending.partitions)) {
+      write.partitions.insert_range(pending.partitions);
+      write.commits = write.commits || pending.phase == TransactionPhase::kPrepareCommit;
+      write.defers_sync = may_defer_sync && parts_.shares_wal;
+    }
     Result<CoordinatorRecord> record = TransactionRecord(id, pending, version);
     if (record.has_value()) {
-      records.push_back(std::move(*record));
+      write.records.push_back(std::move(*record));
     } else {
       encoded = std::unexpected(std::move(record.error()));
     }
   }
-  auto append = [self = shared_from_this(), transactional_ids, records = std::move(records), sync,
-                 done = std::move(done)](const Status& ready) mutable {
-    if (!ready) return self->EndStore(transactional_ids, ready, std::move(done));
-    self->Append(records, sync,
-                 [self, transactional_ids, done = std::move(done)](const Status& status) mutable {
-                   self->EndStore(transactional_ids, status, std::move(done));
-                 });
-  };
-  out.push_back([self = shared_from_this(), committed = std::move(committed),
-                 encoded = std::move(encoded), append = std::move(append)]() mutable {
-    if (!encoded || committed.empty()) return append(encoded);
-    self->parts_.sync(committed, std::move(append));
+  out.push_back([self = shared_from_this(), write = std::move(write),
+                 encoded = std::move(encoded)] mutable {
+    if (!encoded) return self->EndStore(std::move(write), encoded);
+    if (!write.commits) return self->Append(std::move(write));
+    const std::set<TopicPartition> committed = write.partitions;
+    self->parts_.sync(committed, [self, write = std::move(write)](const Status& synced) mutable {
+      synced ? self->Append(std::move(write)) : self->EndStore(std::move(write), synced);
+    });
   });
 }
 
-void TransactionShard::Append(const std::vector<CoordinatorRecord>& records, bool sync,
-                              std::move_only_function<void(Status)> done) {
+void TransactionShard::Append(Write write) {
   const PartitionPtr partition = parts_.partition();
-  if (partition == nullptr) return done(Fail(Errc::kNotFound, "not the partition leader"));
+  if (partition == nullptr)
+    return EndStore(std::move(write), Fail(Errc::kNotFound, "not the partition leader"));
   if (LacksReplicas(partition->replicas)) {
-    return done(Fail(Errc::kResourceExhausted, "ISR is smaller than min.insync.replicas"));
+    return EndStore(std::move(write),
+                    Fail(Errc::kResourceExhausted, "ISR is smaller than min.insync.replicas"));
   }
+  write.defers_sync = write.defers_sync && parts_.shares_wal(*partition, write.partitions);
+  const bool sync = !write.partitions.empty() && !write.defers_sync;
   const records::HeaderView header{engine::kSyncHeader, std::nullopt};
   Result<records::ValidatedBatch> batch = MakeCoordinatorBatch(
-      records, *partition->config, parts_.clock.WallMs(), {}, {&header, sync ? 1U : 0U});
-  if (!batch.has_value()) return done(std::unexpected(std::move(batch.error())));
-  partition->log->Append(
-      std::move(*batch), CoordinatorTerms(partition->leader_epoch),
-      [done = std::move(done)](Result<engine::AppendResult> result) mutable {
-        done(result.has_value() ? Status() : std::unexpected(std::move(result.error())));
+      write.records, *partition->config, parts_.clock.WallMs(), {}, {&header, sync ? 1U : 0U});
+  if (!batch.has_value()) return EndStore(std::move(write), std::unexpected(batch.error()));
+  engine::AppendTerms terms = CoordinatorTerms(partition->leader_epoch);
+  terms.defers_sync = write.defers_sync;
+  partition->log->Append(std::move(*batch), terms,
+                         [self = shared_from_this(), partition, write = std::move(write)](
+                             const Result<engine::AppendResult>& result) mutable {
+                           self->EndAppend(std::move(write), *partition,
+                                           result ? Status() : std::unexpected(result.error()));
+                         });
+}
+
+// A partition may have begun to move to another store meanwhile. A later move fsyncs the WAL.
+void TransactionShard::EndAppend(Write write, const Partition& partition, const Status& status) {
+  if (!status || !write.defers_sync || parts_.shares_wal(partition, write.partitions))
+    return EndStore(std::move(write), status);
+  write.defers_sync = false;
+  partition.log->Sync(
+      [self = shared_from_this(), write = std::move(write)](const Status& synced) mutable {
+        self->EndStore(std::move(write), synced);
       });
 }
 
-void TransactionShard::EndStore(const std::vector<std::string>& transactional_ids,
-                                const Status& status, Written done) {
+void TransactionShard::EndStore(Write write, const Status& status) {
   Deliveries deliveries;
   {
     const MutexLock lock(mutex_);
@@ -86,11 +107,20 @@ void TransactionShard::EndStore(const std::vector<std::string>& transactional_id
     if (is_serving && !status.has_value()) {
       error = CoordinatorWriteError(status.error().code);
       LOG_EVERY_T(WARNING, 10) << "failed to write transaction state id="
-                               << transactional_ids.front() << " error=" << status.error().detail;
+                               << write.transactional_ids.front()
+                               << " error=" << status.error().detail;
     }
-    // The caller first: what comes next may take it another step on.
-    deliveries.push_back([done = std::move(done), error]() mutable { done(error); });
-    for (const std::string& id : transactional_ids) {
+    Entry* const deferred = error == ErrorCode::kNone && write.defers_sync
+                                ? &entries_.at(write.transactional_ids.front())
+                                : nullptr;
+    if (deferred != nullptr &&
+        deferred->transaction.pending()->phase != TransactionPhase::kOngoing) {
+      deferred->unsynced_decision = std::move(write.done);
+    } else {
+      // The caller first: what comes next may take it another step on.
+      deliveries.push_back(std::bind_front(std::move(write.done), error));
+    }
+    for (const std::string& id : write.transactional_ids) {
       if (!is_serving) break;
       const auto entry = entries_.find(id);
       Transaction& transaction = entry->second.transaction;
@@ -105,12 +135,21 @@ void TransactionShard::EndStore(const std::vector<std::string>& transactional_id
   Deliver(std::move(deliveries));
 }
 
+void TransactionShard::AnswerWhenSynced(Written answer) const {
+  const PartitionPtr partition = parts_.partition();
+  if (partition == nullptr) return answer(ErrorCode::kNotCoordinator);
+  partition->log->Sync([answer = std::move(answer)](const Status& synced) mutable {
+    answer(synced ? ErrorCode::kNone : CoordinatorWriteError(synced.error().code));
+  });
+}
+
 void TransactionShard::Settle(Entries::iterator entry, Deliveries& out) {
   const Transaction& transaction = entry->second.transaction;
   entry->second.charge.Set(BytesOf(entry->first, transaction.state()));
   if (transaction.is_prepared()) {
     // Decided once, because a retry no longer knows the partitions that have their markers.
-    entry->second.syncs_markers = parts_.needs_sync(transaction.state().partitions);
+    entry->second.syncs_markers =
+        entry->second.unsynced_decision || parts_.needs_sync(transaction.state().partitions);
     return WriteMarkers(entry, out);
   }
   if (unsettled_.erase(entry->first) > 0) TellSettled(out);
@@ -184,13 +223,21 @@ void TransactionShard::EndMarkers(const std::string& transactional_id,
     if (mode_ != Mode::kServing) return;
     const auto entry = entries_.find(transactional_id);
     Transaction& transaction = entry->second.transaction;
+    Written decided = std::exchange(entry->second.unsynced_decision, nullptr);
     if (codes.back() == ErrorCode::kNone) {
+      if (decided) deliveries.push_back(std::bind_front(std::move(decided), ErrorCode::kNone));
       transaction.Written();
       const bool committed = transaction.state().phase == TransactionPhase::kCompleteCommit;
       ++(committed ? counters_.committed : counters_.aborted);
       entry->second.apart_from.reset();
       Settle(entry, deliveries);
     } else {
+      // The producer does not wait for markers that cannot be written now.
+      if (decided) {
+        deliveries.push_back([self = shared_from_this(), decided = std::move(decided)] mutable {
+          self->AnswerWhenSynced(std::move(decided));
+        });
+      }
       transaction.NotWritten();
       transaction.ForgetPartitions(done);
       counters_.marker_retries += told.size() - done.size();

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/coordinator/transaction/transaction_sync.h"
 
+#include <algorithm>
 #include <atomic>
 #include <utility>
 
+#include "engine/api/joint_append.h"
 #include "server/base/loops/once_callback.h"
 #include "server/config/effective_config.h"
 
@@ -22,6 +24,17 @@ bool TransactionSync::IsNeeded(const std::set<TopicPartition>& partitions) {
     if (entry->second) return true;
   }
   return false;
+}
+
+bool TransactionSync::SharesWal(const Partition& state,
+                                const std::set<TopicPartition>& partitions) const {
+  PartitionTable::Cursor cursor;
+  return state.config->syncs_appends && std::ranges::all_of(partitions, [&](const auto& tp) {
+           const PartitionPtr led =
+               table_.FindNext(cursor, tp.topic, tp.partition, /*must_lead=*/true);
+           return led != nullptr && led->config->is_durable() &&
+                  engine::CanJoin(*state.log, *led->log);
+         });
 }
 
 void TransactionSync::Sync(const std::set<TopicPartition>& partitions,

@@ -23,6 +23,8 @@ class TransactionSync {
       : config_(config), metadata_(metadata), table_(table) {}
 
   bool IsNeeded(const std::set<TopicPartition>& partitions) EXCLUDES(mutex_);
+  // Whether each batch for these partitions fsyncs the WAL that `state` is written to.
+  bool SharesWal(const Partition& state, const std::set<TopicPartition>& partitions) const;
   // Fsyncs those that this broker leads and that are not durable, such as the partition with
   // the transaction's offsets. `done` runs once, on any thread.
   void Sync(const std::set<TopicPartition>& partitions,

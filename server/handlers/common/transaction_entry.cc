@@ -36,7 +36,8 @@ boost::asio::awaitable<void> EnterTransaction(RequestContext& ctx, std::string t
     partitions.push_back(entry.partition->tp);
   }
   if (asked.empty()) co_return;
-  if (admission == Admission::kVerify && !IsVerified(ctx)) {
+  if (admission == Admission::kVerify && !IsVerified(ctx) &&
+      !ctx.broker().transactions().MayLackPartitions(transactional_id)) {
     for (const std::size_t i : asked) entries[i].ticket.reset();
     co_return;
   }

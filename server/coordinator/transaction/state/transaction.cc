@@ -171,6 +171,7 @@ TransactionStep Transaction::End(const ProducerIdentity& caller, TransactionResu
   if (who == Caller::kUnknown) return Answer(ErrorCode::kInvalidProducerIdMapping);
   if (who == Caller::kFenced) return Answer(ErrorCode::kProducerFenced);
   if (state_.phase == TransactionPhase::kOngoing) return Prepare(result, version, context);
+  may_lack_partitions_ = false;  // the producer has ended whatever was lost
 
   // A commit that comes after the coordinator's own abort. Clients recover from PRODUCER_FENCED,
   // but not from INVALID_TXN_STATE (KAFKA-20785).
@@ -271,6 +272,7 @@ void Transaction::Written() {
   CHECK(pending_.has_value());
   state_ = std::move(*pending_);
   pending_.reset();
+  if (state_.phase != TransactionPhase::kOngoing) may_lack_partitions_ = false;
 }
 
 void Transaction::NotWritten() {

@@ -97,6 +97,10 @@ class Transaction {
            state_.phase == TransactionPhase::kPrepareAbort;
   }
   bool is_busy() const { return pending_.has_value() || is_prepared(); }
+  // A power cut may have taken the newest AddPartitions, which was answered before its fsync. That
+  // holds until the producer's present transaction has ended.
+  bool may_lack_partitions() const { return may_lack_partitions_; }
+  void NoteMayLackPartitions() { may_lack_partitions_ = true; }
   // Nothing of it was ever stored.
   bool is_new() const { return state_.producer.epoch == kNoEpoch; }
 
@@ -114,6 +118,7 @@ class Transaction {
 
   TransactionSnapshot state_;
   std::optional<TransactionSnapshot> pending_;
+  bool may_lack_partitions_ = false;
 };
 
 }  // namespace gneiss::server

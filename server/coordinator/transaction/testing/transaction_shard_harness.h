@@ -61,10 +61,10 @@ class TransactionShardHarness : public ::testing::Test {
                 [](const std::set<TopicPartition>& all) {
                   return all.contains({"synced", PartitionId(0)});
                 },
-            .sync =
-                [this](const auto&, TransactionShard::Answer<Status> done) {
-                  finish_sync_ = std::move(done);
-                }});
+            .sync = [this](
+                        const auto&,
+                        TransactionShard::Answer<Status> done) { finish_sync_ = std::move(done); },
+            .shares_wal = shares_wal_});
     alarm_ = {};
     shard_->set_alarm(std::make_unique<FakeAlarm>(alarm_));
   }
@@ -147,6 +147,7 @@ class TransactionShardHarness : public ::testing::Test {
   std::set<TopicPartition> deleted_;
   ProducerId last_id_{99};
   TransactionShard::Answer<Status> finish_sync_;
+  decltype(TransactionShard::Parts::shares_wal) shares_wal_;  // from the next shard on
   std::deque<Ending> endings_;
   Appends appends_ = Appends::kTaken;
   const std::shared_ptr<testing::FakePartitionLog> log_ =
