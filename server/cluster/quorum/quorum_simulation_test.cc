@@ -11,9 +11,9 @@
 #include <glog/logging.h>
 #include <gtest/gtest.h>
 
+#include "protocol/base/testing/simulation_seeds.h"
 #include "server/cluster/member/log_end_reporter.h"
 #include "server/testing/replication/simulation.h"
-#include "server/testing/simulation_seeds.h"
 #include "server/testing/test_quorum.h"
 
 // The replication simulation, which checks acknowledged records, under three real controllers on
@@ -349,7 +349,7 @@ SimulationResult Simulate(std::uint32_t seed, Safeguard bypassed) {
 TEST(QuorumSimulationTest, NoAcknowledgedRecordIsLostWhateverFails) {
   std::size_t acknowledged = 0;
   std::size_t runs = 0;
-  testing::ForEachSeed("GNEISS_QUORUM", 40, [&](std::uint32_t seed) {
+  ForEachSeed("GNEISS_QUORUM", 40, [&](std::uint32_t seed) {
     const SimulationResult result = Simulate(seed, Safeguard::kNone);
     EXPECT_EQ(result.problem, "");
     acknowledged += result.acknowledged;

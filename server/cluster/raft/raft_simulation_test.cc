@@ -6,12 +6,12 @@
 
 #include <gtest/gtest.h>
 
+#include "protocol/base/testing/simulation_seeds.h"
 #include "server/cluster/raft/offline_store.h"
 #include "server/cluster/raft/raft_peers.h"
 #include "server/cluster/raft/stored_state.h"
 #include "server/cluster/raft/testing/raft_test_cluster.h"
 #include "server/cluster/raft/testing/record_list.h"
-#include "server/testing/simulation_seeds.h"
 
 // Real voters and the real library under seeded faults. No offset may commit with two contents, no
 // epoch may have two leaders, and the quorum must heal with every committed record.
@@ -241,7 +241,7 @@ class RaftSimulation {
 };
 
 TEST(RaftSimulationTest, KeepsEveryCommittedRecordAndHeals) {
-  testing::ForEachSeed("GNEISS_RAFT", 40, [](std::uint32_t seed) {
+  ForEachSeed("GNEISS_RAFT", 40, [](std::uint32_t seed) {
     EXPECT_EQ(RaftSimulation(seed, RaftRule::kNone).Run(), "");
   });
 }

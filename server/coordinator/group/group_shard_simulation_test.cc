@@ -15,8 +15,8 @@
 
 #include <gtest/gtest.h>
 
+#include "protocol/base/testing/simulation_seeds.h"
 #include "server/coordinator/group/testing/consumer_shard_harness.h"
-#include "server/testing/simulation_seeds.h"
 
 namespace gneiss::server {
 namespace {
@@ -325,7 +325,7 @@ class Simulation final : public ConsumerShardHarness {
 };
 
 TEST(GroupShardSimulationTest, TheLogSaysWhatTheMembersWereTold) {
-  testing::ForEachSeed("GNEISS_SHARD", 300, [](std::uint32_t seed) { Simulation(seed).Run(); });
+  ForEachSeed("GNEISS_SHARD", 300, [](std::uint32_t seed) { Simulation(seed).Run(); });
 }
 
 }  // namespace

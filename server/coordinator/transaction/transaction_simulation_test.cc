@@ -18,9 +18,9 @@
 
 #include <gtest/gtest.h>
 
+#include "protocol/base/testing/simulation_seeds.h"
 #include "server/coordinator/transaction/testing/simulated_partition.h"
 #include "server/coordinator/transaction/testing/transaction_shard_harness.h"
-#include "server/testing/simulation_seeds.h"
 
 namespace gneiss::server {
 namespace {
@@ -333,8 +333,7 @@ class Simulation final : public TransactionShardHarness {
 };
 
 TEST(TransactionSimulationTest, TransactionsAreWholeWhateverHappens) {
-  testing::ForEachSeed("GNEISS_TRANSACTION", 500,
-                       [](std::uint32_t seed) { Simulation(seed).Run(); });
+  ForEachSeed("GNEISS_TRANSACTION", 500, [](std::uint32_t seed) { Simulation(seed).Run(); });
 }
 
 }  // namespace

@@ -8,11 +8,11 @@
 
 #include <gtest/gtest.h>
 
+#include "protocol/base/testing/simulation_seeds.h"
 #include "server/net/dispatch/broker.h"
 #include "server/registry/service/schema_registry.h"
 #include "server/registry/store/store_test.h"
 #include "server/testing/in_process_broker.h"
-#include "server/testing/simulation_seeds.h"
 
 namespace gneiss::registry {
 namespace {
@@ -124,7 +124,7 @@ class WritersSimulation {
 
 TEST(WritersSimulationTest, RacingWritersActAsOne) {
   int lost_races = 0;
-  server::testing::ForEachSeed("GNEISS_REGISTRY", 5, [&](std::uint32_t seed) {
+  ForEachSeed("GNEISS_REGISTRY", 5, [&](std::uint32_t seed) {
     WritersSimulation simulation(seed, StaleDecision::kDecidedAgain);
     EXPECT_EQ(simulation.Run(), "");
     lost_races += simulation.lost_races();

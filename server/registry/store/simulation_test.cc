@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <random>
 
+#include "protocol/base/testing/simulation_seeds.h"
 #include "server/registry/store/store_test.h"
-#include "server/testing/simulation_seeds.h"
 
 namespace gneiss::registry {
 namespace {
@@ -97,7 +97,7 @@ class StoreSimulation : private TestStore {
 
 TEST(StoreSimulationTest, CompactionChangesNothingAndNoIdIsGivenTwice) {
   std::size_t ids = 0;
-  server::testing::ForEachSeed("GNEISS_REGISTRY", 40, [&](std::uint32_t seed) {
+  ForEachSeed("GNEISS_REGISTRY", 40, [&](std::uint32_t seed) {
     StoreSimulation simulation(seed);
     for (int step = 0; step < 300 && !HasFailure(); ++step) simulation.Step();
     ids += simulation.id_count();

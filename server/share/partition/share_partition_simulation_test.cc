@@ -12,10 +12,10 @@
 
 #include <gtest/gtest.h>
 
+#include "protocol/base/testing/simulation_seeds.h"
 #include "server/coordinator/share/state/share_state_table.h"
 #include "server/coordinator/share/state/state_merge.h"
 #include "server/share/partition/share_partition.h"
-#include "server/testing/simulation_seeds.h"
 
 namespace gneiss::server {
 namespace {
@@ -228,8 +228,8 @@ class SharePartitionSimulation {
 };
 
 TEST(SharePartitionSimulationTest, NoRecordIsLostOrDeliveredAfterItsAcknowledgement) {
-  testing::ForEachSeed("GNEISS_SHARE_PARTITION", 300,
-                       [](std::uint32_t seed) { SharePartitionSimulation(seed).Run(); });
+  ForEachSeed("GNEISS_SHARE_PARTITION", 300,
+              [](std::uint32_t seed) { SharePartitionSimulation(seed).Run(); });
 }
 
 TEST(SparseWindowTest, MixedOutcomesBehindAHeldRecordTakeConstantSpace) {

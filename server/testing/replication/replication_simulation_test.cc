@@ -4,8 +4,8 @@
 
 #include <gtest/gtest.h>
 
+#include "protocol/base/testing/simulation_seeds.h"
 #include "server/testing/replication/simulation.h"
-#include "server/testing/simulation_seeds.h"
 
 // mutations.py checks that the simulation notices faults.
 
@@ -22,7 +22,7 @@ TEST(ReplicationSimulationTest, NothingIsLostTornOrDoubledWhateverFails) {
   const bool is_traced = FromEnvironment("GNEISS_REPLICATION_TRACE", 0U) != 0;
   Coverage reached;
   std::int64_t runs = 0;
-  testing::ForEachSeed("GNEISS_REPLICATION", kSeeds, [&](std::uint32_t seed) {
+  ForEachSeed("GNEISS_REPLICATION", kSeeds, [&](std::uint32_t seed) {
     EXPECT_EQ(Simulate({.seed = seed, .is_traced = is_traced}, reached), "");
     ++runs;
   });

@@ -6,8 +6,8 @@
 #include <gtest/gtest.h>
 
 #include "engine/testing/manual_clock.h"
+#include "protocol/base/testing/simulation_seeds.h"
 #include "server/testing/forward_models.h"
-#include "server/testing/simulation_seeds.h"
 #include "server/upstream/forward/forward_round.h"
 
 namespace gneiss::server {
@@ -262,7 +262,7 @@ class ForwardSimulation final : ForwardTransport, OffsetsClient {
 };
 
 TEST(ForwardSimulationTest, RecordsArriveOnceAndInOrderOrAreCounted) {
-  testing::ForEachSeed("GNEISS_FORWARD", 60, [](std::uint32_t seed) {
+  ForEachSeed("GNEISS_FORWARD", 60, [](std::uint32_t seed) {
     for (const Hazard hazard : {Hazard::kNone, Hazard::kNoReadAccess, Hazard::kRestore,
                                 Hazard::kTruncation, Hazard::kDrops}) {
       EXPECT_EQ(ForwardSimulation(seed, hazard, Defeated::kNone).Run(), "")

@@ -7,8 +7,8 @@
 
 #include <gtest/gtest.h>
 
+#include "protocol/base/testing/simulation_seeds.h"
 #include "protocol/records/batch_builder.h"
-#include "server/testing/simulation_seeds.h"
 #include "server/upstream/mirror/mirror_state.h"
 
 namespace gneiss::server {
@@ -297,7 +297,7 @@ class MirrorSimulation {
 };
 
 TEST(MirrorSimulationTest, TheCopyEqualsUpstreamOrStopsForAReason) {
-  testing::ForEachSeed("GNEISS_MIRROR", 150, [](std::uint32_t seed) {
+  ForEachSeed("GNEISS_MIRROR", 150, [](std::uint32_t seed) {
     for (const Hazard hazard : {Hazard::kRetention, Hazard::kTruncation, Hazard::kCompaction,
                                 Hazard::kCompactedTruncation}) {
       EXPECT_EQ(MirrorSimulation(seed, hazard, Defeated::kNone).Run(), "")

@@ -17,9 +17,9 @@
 
 #include <gtest/gtest.h>
 
+#include "protocol/base/testing/simulation_seeds.h"
 #include "server/coordinator/group/classic/classic_group.h"
 #include "server/coordinator/group/testing/timeline.h"
-#include "server/testing/simulation_seeds.h"
 
 namespace gneiss::server {
 namespace {
@@ -408,7 +408,7 @@ class Simulation {
 };
 
 TEST(GroupSimulationTest, HoldsItsPromisesForEverySeed) {
-  testing::ForEachSeed("GNEISS_CLASSIC", 400, [](std::uint32_t seed) { Simulation(seed).Run(); });
+  ForEachSeed("GNEISS_CLASSIC", 400, [](std::uint32_t seed) { Simulation(seed).Run(); });
 }
 
 }  // namespace

@@ -20,6 +20,7 @@
 
 #include <gtest/gtest.h>
 
+#include "protocol/base/testing/simulation_seeds.h"
 #include "protocol/records/batch_builder.h"
 #include "protocol/records/record_batch.h"
 #include "server/coordinator/group/common/group_backlog.h"
@@ -29,7 +30,6 @@
 #include "server/coordinator/group/testing/consumer_group_watch.h"
 #include "server/coordinator/group/testing/simulated_consumer.h"
 #include "server/coordinator/group/testing/timeline.h"
-#include "server/testing/simulation_seeds.h"
 
 namespace gneiss::server {
 namespace {
@@ -420,8 +420,7 @@ class Simulation {
 };
 
 TEST(ConsumerGroupSimulationTest, HoldsItsPromisesForEverySeed) {
-  testing::ForEachSeed("GNEISS_SIMULATION", kRuns,
-                       [](std::uint32_t seed) { Simulation(seed).Run(); });
+  ForEachSeed("GNEISS_SIMULATION", kRuns, [](std::uint32_t seed) { Simulation(seed).Run(); });
 }
 
 }  // namespace

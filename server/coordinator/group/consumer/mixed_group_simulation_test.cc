@@ -19,11 +19,11 @@
 
 #include <gtest/gtest.h>
 
+#include "protocol/base/testing/simulation_seeds.h"
 #include "server/coordinator/group/common/group_backlog.h"
 #include "server/coordinator/group/consumer/consumer_group_writes.h"
 #include "server/coordinator/group/testing/consumer_group_harness.h"
 #include "server/coordinator/group/testing/timeline.h"
-#include "server/testing/simulation_seeds.h"
 
 namespace gneiss::server {
 namespace {
@@ -425,8 +425,7 @@ class MixedSimulation {
 };
 
 TEST(MixedGroupSimulationTest, HoldsItsPromisesForEverySeed) {
-  testing::ForEachSeed("GNEISS_GROUP", 500,
-                       [](std::uint32_t seed) { MixedSimulation(seed).Run(); });
+  ForEachSeed("GNEISS_GROUP", 500, [](std::uint32_t seed) { MixedSimulation(seed).Run(); });
 }
 
 }  // namespace

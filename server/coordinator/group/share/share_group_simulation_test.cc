@@ -7,8 +7,8 @@
 
 #include <gtest/gtest.h>
 
+#include "protocol/base/testing/simulation_seeds.h"
 #include "server/coordinator/group/testing/share_shard_harness.h"
-#include "server/testing/simulation_seeds.h"
 
 namespace gneiss::server {
 namespace {
@@ -105,7 +105,7 @@ TEST_P(ShareGroupSimulationTest, EveryPartitionEndsUpAssignedAndNoStateIsDiscard
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, ShareGroupSimulationTest,
-                         ::testing::ValuesIn(testing::SimulationSeeds("GNEISS_SHARE_GROUP", 40)));
+                         ::testing::ValuesIn(SimulationSeeds("GNEISS_SHARE_GROUP", 40)));
 
 }  // namespace
 

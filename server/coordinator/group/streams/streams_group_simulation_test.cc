@@ -6,8 +6,8 @@
 #include <set>
 #include <vector>
 
+#include "protocol/base/testing/simulation_seeds.h"
 #include "server/coordinator/group/testing/streams_group_harness.h"
-#include "server/testing/simulation_seeds.h"
 
 namespace gneiss::server {
 namespace {
@@ -114,7 +114,7 @@ TEST_P(StreamsSimulationTest, TasksAreExclusiveAndTheGroupConverges) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, StreamsSimulationTest,
-                         ::testing::ValuesIn(testing::SimulationSeeds("GNEISS_STREAMS_GROUP", 60)));
+                         ::testing::ValuesIn(SimulationSeeds("GNEISS_STREAMS_GROUP", 60)));
 
 }  // namespace
 

@@ -13,7 +13,7 @@
 
 #include "protocol/base/testing/environment.h"
 
-namespace gneiss::server::testing {
+namespace gneiss {
 
 // The seeds of a simulation are 1 to `count`. The environment changes that:
 // `prefix`_SEED, or else GNEISS_TEST_SEED, is the first seed and `prefix`_SEEDS their number;
@@ -39,4 +39,4 @@ inline void ForEachSeed(const std::string& prefix, std::uint32_t count,
   }
 }
 
-}  // namespace gneiss::server::testing
+}  // namespace gneiss
