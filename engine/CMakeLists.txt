@@ -98,7 +98,7 @@ endif()
 
 gneiss_library(gneiss_engine_testing COLD
   SOURCES
-    testing/batches.cc testing/cleaner_fixture.cc
+    testing/batches.cc testing/cleaner_fixture.cc testing/disk_scheduler.cc
     testing/fault_file_system.cc testing/log_fixture.cc testing/model_log.cc
     testing/model_run.cc testing/model_traffic.cc testing/quota_file_system.cc testing/temp_dir.cc
   DEPS gneiss_engine GTest::gtest)
@@ -146,6 +146,8 @@ gneiss_test(engine_segment_test
     segment/segment_journal_test.cc segment/journal_file_test.cc segment/shared_journal_test.cc
     store/committer_pipeline_test.cc
   DEPS gneiss_engine_testing)
+
+gneiss_test(engine_pipeline_test SOURCES store/pipeline_simulation_test.cc DEPS gneiss_engine_testing)
 
 gneiss_test(engine_full_disk_test
   SOURCES

@@ -58,6 +58,7 @@ class FaultFile : public rocksdb::FSWritableFileOwnerWrapper {
     if (!allowed.ok()) return allowed;
     rocksdb::IOStatus status = target()->Append(data, options, debug);
     if (status.ok()) size_ += data.size();
+    fs_->Ends(name_);
     return status;
   }
 
@@ -69,6 +70,7 @@ class FaultFile : public rocksdb::FSWritableFileOwnerWrapper {
     fs_->Overwrite(*state_, name_, at, data.size());
     rocksdb::IOStatus status = target()->PositionedAppend(data, at, options, debug);
     if (status.ok()) size_ = std::max<std::uint64_t>(size_, at + data.size());
+    fs_->Ends(name_);
     return status;
   }
 
@@ -110,6 +112,7 @@ class FaultFile : public rocksdb::FSWritableFileOwnerWrapper {
     }
     const std::uint64_t size = size_;
     rocksdb::IOStatus status = sync();
+    fs_->Ends(name_);
     return status.ok() ? fs_->Synced(*state_, size) : status;
   }
 
@@ -157,6 +160,20 @@ void FaultFileSystem::FailSyncs(On files, rocksdb::IOStatus status) {
 void FaultFileSystem::BeforeSync(On files, std::function<void()> hook) {
   const MutexLock lock(mutex_);
   FaultOn(before_sync_, files) = std::move(hook);
+}
+
+void FaultFileSystem::BeforeEachEnds(FileHook hook) {
+  const MutexLock lock(mutex_);
+  before_end_ = std::move(hook);
+}
+
+void FaultFileSystem::Ends(const std::string& name) {
+  FileHook hook;
+  {
+    const MutexLock lock(mutex_);
+    hook = before_end_;
+  }
+  if (hook && KindOf(name) != On::kManifest && KindOf(name) != On::kOthers) hook(name);
 }
 
 void FaultFileSystem::CutPower() {

@@ -40,6 +40,9 @@ class FaultFileSystem : public rocksdb::FileSystemWrapper {
   // Runs before each fsync of such a file; may block.
   void BeforeSync(On files, std::function<void()> hook) EXCLUDES(mutex_);
   void BeforeWalSync(std::function<void()> hook) { BeforeSync(On::kWal, std::move(hook)); }
+  // Runs before each write or fsync of a WAL, a segment or the journal ends; may block.
+  using FileHook = std::function<void(const std::string& name)>;
+  void BeforeEachEnds(FileHook hook) EXCLUDES(mutex_);
   int journal_files_reused() const { return journal_files_reused_; }
   int writes_refused() const { return writes_refused_; }
   std::uint64_t segment_writeback_bytes() const { return segment_writeback_bytes_; }
@@ -100,6 +103,7 @@ class FaultFileSystem : public rocksdb::FileSystemWrapper {
   // What a file has to say before it writes, and after it was fsynced.
   rocksdb::IOStatus CheckWrite(const std::string& name) EXCLUDES(mutex_);
   rocksdb::IOStatus CheckSync(const std::string& name) EXCLUDES(mutex_);
+  void Ends(const std::string& name) EXCLUDES(mutex_);
   rocksdb::IOStatus Synced(File& file, std::uint64_t size) EXCLUDES(mutex_);
   void Overwrite(File& file, const std::string& name, std::uint64_t at, std::size_t bytes)
       EXCLUDES(mutex_);
@@ -117,6 +121,7 @@ class FaultFileSystem : public rocksdb::FileSystemWrapper {
   std::array<rocksdb::IOStatus, 5> write_ GUARDED_BY(mutex_);  // by On
   std::array<rocksdb::IOStatus, 5> sync_ GUARDED_BY(mutex_);
   std::array<std::function<void()>, 5> before_sync_ GUARDED_BY(mutex_);
+  FileHook before_end_ GUARDED_BY(mutex_);
   std::minstd_rand random_ GUARDED_BY(mutex_);
   std::map<std::string, std::shared_ptr<File>> files_ GUARDED_BY(mutex_);  // by their names
   std::vector<NewName> new_names_ GUARDED_BY(mutex_);                      // oldest first
