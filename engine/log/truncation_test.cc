@@ -216,7 +216,7 @@ TEST_P(TruncationTest, InTheNextEpochNothingMoreIsCutOff) {
     const Offset to = log->offsets().log_end - 2;
     std::future<Status> cut =
         std::async(std::launch::async, [&] { return TruncateAndWait(*log, follows, to); });
-    for (int i = 0; i < 20 * round; ++i) std::this_thread::yield();  // at any time during the cut
+    cut.wait_for(std::chrono::microseconds(20 * round));  // at any time during the cut
     const Status role = round % 2 == 0 ? log->BecomeLeader(next) : log->BecomeFollower(next);
     ASSERT_TRUE(role || role.error().code == Errc::kWouldBlock);
     const LogOffsets then = log->offsets();
