@@ -54,22 +54,16 @@ class SegmentedLogTest : public testing::SegmentedFixture {
   }
 };
 
-// An event loop must not wait for much of it, nor for RocksDB.
-TEST_F(SegmentedLogTest, LittleIsWrittenByTheThreadThatAppendsIt) {
-  const auto is_answered_here = [&](std::size_t bytes) {
-    std::promise<std::thread::id> answered;
-    log_->Append(BatchOf({std::string(bytes, 'x')}), [&](const Result<AppendResult>& result) {
-      EXPECT_TRUE(result.has_value());
-      answered.set_value(std::this_thread::get_id());
-    });
-    return answered.get_future().get() == std::this_thread::get_id();
-  };
-  EXPECT_FALSE(is_answered_here(100)) << "there is no segment yet";
-  while (!is_answered_here(100)) continue;  // the committer has not fallen asleep yet
-  EXPECT_FALSE(is_answered_here(1'000'000));
-  config_.flush_messages = 1;
-  log_->SetConfig(config_);
-  EXPECT_FALSE(is_answered_here(100));
+// It may be an event loop, which must not wait for a disk.
+TEST_F(SegmentedLogTest, TheThreadThatAppendsWritesNoFile) {
+  const auto written_here = std::make_shared<std::atomic<int>>(0);
+  disk().BeforeEachEnds([written_here, here = std::this_thread::get_id()](const std::string&) {
+    if (std::this_thread::get_id() == here) ++*written_here;
+  });
+  for (int i = 0; i < 50; ++i) Append({"unsynced"});
+  SetFlushMessages(1);
+  for (int i = 0; i < 50; ++i) Append({"synced"});
+  EXPECT_EQ(*written_here, 0);
 }
 
 TEST_F(SegmentedLogTest, WhatIsWrittenIsReadFromTheSegmentAndLaterFromRocks) {
