@@ -25,9 +25,6 @@ class CommitterPipelineTest : public testing::JournalFixture {
     EXPECT_TRUE(testing::ComesTrue([&] { return segment->batches() > before; }));
     return answer;
   }
-  static bool IsReady(const Answer& answer) {
-    return answer.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
-  }
 };
 
 TEST_F(CommitterPipelineTest, LaterGroupsAreWrittenMeanwhileAndShareTheNextFsync) {
@@ -36,7 +33,7 @@ TEST_F(CommitterPipelineTest, LaterGroupsAreWrittenMeanwhileAndShareTheNextFsync
   answers.push_back(Start("first"));
   held->has_begun.acquire();
   for (int i = 0; i < 20; ++i) answers.push_back(Start("later"));
-  EXPECT_EQ(std::ranges::count_if(answers, IsReady), 0);
+  EXPECT_EQ(std::ranges::count_if(answers, testing::IsReady<Result<AppendResult>>), 0);
   EXPECT_EQ(ReadAll().size(), 1U);
   held->may_end.release();
   for (int i = 0; Answer& answer : answers) EXPECT_EQ(answer.get()->base_offset, Offset(++i));
@@ -51,10 +48,10 @@ TEST_F(CommitterPipelineTest, AnUnsyncedBatchDoesNotOvertake) {
   held->has_begun.acquire();
   SetFlushMessages(1000);
   Answer unsynced = Start("unsynced");
-  EXPECT_FALSE(IsReady(unsynced));
+  EXPECT_FALSE(testing::IsReady(unsynced));
   held->may_end.release();
   EXPECT_TRUE(unsynced.get());
-  EXPECT_TRUE(IsReady(synced));
+  EXPECT_TRUE(testing::IsReady(synced));
   EXPECT_EQ(ReadAll(), written_);
 }
 
@@ -69,7 +66,7 @@ TEST_F(CommitterPipelineTest, ASmallBatchIsNotJournaledBeforeALargeOneIsDurable)
     return testing::ContentsOfFile(Journals().at(0)).contains("small");
   };
   EXPECT_FALSE(testing::ComesTrue(is_journaled, std::chrono::milliseconds(50)));
-  EXPECT_FALSE(IsReady(large));
+  EXPECT_FALSE(testing::IsReady(large));
   held->may_end.release();
   EXPECT_TRUE(large.get() && larger.get() && small.get());
   EXPECT_TRUE(is_journaled());
@@ -82,7 +79,7 @@ TEST_F(CommitterPipelineTest, ParkingWaitsForIt) {
   EXPECT_FALSE(store().committer().Park(std::chrono::milliseconds(20)));
   held->may_end.release();
   ASSERT_TRUE(store().committer().Park());
-  EXPECT_TRUE(IsReady(answer));
+  EXPECT_TRUE(testing::IsReady(answer));
   store().committer().Unpark();
 }
 
@@ -94,7 +91,7 @@ TEST_F(CommitterPipelineTest, TheWalIsFsyncedAtTheSameTime) {
       testing::BatchOf({"a"}, {.producer_id = 8, .sequence = 0, .transactional = true}));
   held->has_begun.acquire();
   wal_synced->acquire();
-  EXPECT_FALSE(IsReady(answer));
+  EXPECT_FALSE(testing::IsReady(answer));
   held->may_end.release();
   EXPECT_TRUE(answer.get());
 }
@@ -118,13 +115,7 @@ class DeferredSyncTest : public CommitterPipelineTest {
     state_ = engine_->OpenPartition({"state", PartitionId(0)}, state_id_, config).value();
   }
   Answer Defer(const std::string& value) {
-    std::promise<Result<AppendResult>> promise;
-    Answer answer = promise.get_future();
-    state_->Append(testing::BatchOf({value}), {.defers_sync = true},
-                   [promise = std::move(promise)](Result<AppendResult> result) mutable {
-                     promise.set_value(std::move(result));
-                   });
-    return answer;
+    return testing::StartAppend(*state_, testing::BatchOf({value}), {.defers_sync = true});
   }
 
   testing::ManualClock clock_;
@@ -170,7 +161,7 @@ TEST_F(CommitterPipelineTest, AFollowerGetsABatchBeforeItsFsyncEndsAndNobodyElse
   EXPECT_EQ(log_->EndOffsetForEpoch(epoch).end_offset, Offset(3));
   log_->ReplicatedTo(epoch, Offset(3));
   EXPECT_EQ(log_->offsets().high_watermark, Offset(2));
-  EXPECT_FALSE(IsReady(answer));
+  EXPECT_FALSE(testing::IsReady(answer));
   held->may_end.release();
   EXPECT_TRUE(answer.get());
   EXPECT_EQ(log_->offsets().high_watermark, Offset(3));

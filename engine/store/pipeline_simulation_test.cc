@@ -46,12 +46,13 @@ class PipelineSimulation : public testing::JournalFixture {
   }
 
   void TestBody() override {
-    constexpr int kPowerCuts = 3, kStepsMax = 500;
+    constexpr int kPowerCuts = 8, kStepsMax = 150, kStalledStepsMax = 60;
     for (int cuts = 0; cuts <= kPowerCuts && !HasFailure(); ++cuts) {
       ASSERT_NO_FATAL_FAILURE(Start());
       if (cuts == kPowerCuts) break;
       scheduler_->Hold();
       for (std::size_t left = Pick(kStepsMax); left > 0; --left) Step();
+      if (Pick(4) > 0) OvertakeFsyncs(Pick(kStalledStepsMax));
       Crash();
     }
   }
@@ -62,10 +63,6 @@ class PipelineSimulation : public testing::JournalFixture {
   std::size_t Pick(std::size_t count) { return random_() % count; }
   static Offset At(std::size_t index) { return Offset(static_cast<std::int64_t>(index)); }
   static std::size_t IndexOf(Offset offset) { return static_cast<std::size_t>(offset.value()); }
-  template <class T>
-  static bool IsReady(const std::future<T>& future) {
-    return future.valid() && future.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
-  }
 
   void Start() {
     engine_options_.segments.journal_file_bytes = Pick(20'000);
@@ -125,8 +122,23 @@ class PipelineSimulation : public testing::JournalFixture {
     } else {
       one.stays_in_wal.reset();
     }
-    testing::DiskScheduler::AwaitQuiet();
+    Settle();
+  }
+
+  void Settle() {
+    EXPECT_TRUE(testing::DiskScheduler::AwaitQuiet());
     for (SimulatedLog& each : logs_) Observe(each);
+  }
+
+  // No fsync of one kind of file ends any more, and all else does. A missing wait for such an
+  // fsync would otherwise show only if the power were cut within a few steps.
+  void OvertakeFsyncs(std::size_t steps) {
+    constexpr std::array kKinds{On::kWal, On::kSegments, On::kJournal};
+    stalled_kind_ = kKinds.at(Pick(kKinds.size()));
+    stalled_->Hold();
+    disk().BeforeSync(stalled_kind_, [stalled = stalled_] { stalled->Await(""); });
+    for (; steps > 0; --steps) Step();
+    while (scheduler_->EndOne(random_())) Settle();
   }
 
   void Send(SimulatedLog& one) {
@@ -141,12 +153,8 @@ class PipelineSimulation : public testing::JournalFixture {
          .state_records = follows_state ? IndexOf(state().log->offsets().high_watermark) : 0});
     const testing::From from{.producer_id = is_transactional ? count_ : -1,
                              .transactional = is_transactional};
-    std::promise<Result<AppendResult>> promise;
-    one.answers.push_back(promise.get_future());
-    one.log->Append(testing::BatchOf({one.sent.back().value}, from), terms,
-                    [promise = std::move(promise)](Result<AppendResult> result) mutable {
-                      promise.set_value(std::move(result));
-                    });
+    one.answers.push_back(
+        testing::StartAppend(*one.log, testing::BatchOf({one.sent.back().value}, from), terms));
   }
 
   // Afterwards the partition writes to the WAL for a while.
@@ -191,8 +199,8 @@ class PipelineSimulation : public testing::JournalFixture {
 
   // A synced batch is promised as soon as a consumer can see it, and so is all before it.
   static void Observe(SimulatedLog& one) {
-    if (IsReady(one.task)) one.task.get()();
-    for (; !one.answers.empty() && IsReady(one.answers.front()); one.answers.pop_front()) {
+    if (testing::IsReady(one.task)) one.task.get()();
+    for (; !one.answers.empty() && testing::IsReady(one.answers.front()); one.answers.pop_front()) {
       const Result<AppendResult> answer = one.answers.front().get();
       const Offset expected = At(one.sent.size() - one.answers.size());
       EXPECT_EQ(answer ? answer->base_offset : Offset(-1), expected);
@@ -207,6 +215,8 @@ class PipelineSimulation : public testing::JournalFixture {
   void Crash() {
     disk().CutPower();
     scheduler_->Release();
+    stalled_->Release();
+    disk().BeforeSync(stalled_kind_, nullptr);
     for (SimulatedLog& one : logs_) {
       one.task = {};  // waits for it
       one.answers.clear();
@@ -219,6 +229,9 @@ class PipelineSimulation : public testing::JournalFixture {
   std::mt19937 random_;
   const std::shared_ptr<testing::DiskScheduler> scheduler_ =
       std::make_shared<testing::DiskScheduler>();
+  const std::shared_ptr<testing::DiskScheduler> stalled_ =
+      std::make_shared<testing::DiskScheduler>();
+  On stalled_kind_ = On::kWal;
   const Uuid wide_id_ = Uuid::Random();
   std::array<SimulatedLog, 6> logs_;
   std::size_t state_recovered_ = 0;

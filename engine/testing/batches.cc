@@ -67,12 +67,14 @@ records::ValidatedBatch MarkerOf(records::ControlType type, const From& from) {
 
 // The promises belong to the callbacks: one on the caller's stack could be gone before set_value
 // has returned.
-std::future<Result<AppendResult>> StartAppend(PartitionLog& log, records::ValidatedBatch batch) {
+std::future<Result<AppendResult>> StartAppend(PartitionLog& log, records::ValidatedBatch batch,
+                                              const AppendTerms& terms) {
   std::promise<Result<AppendResult>> promise;
   std::future<Result<AppendResult>> future = promise.get_future();
-  log.Append(std::move(batch), [promise = std::move(promise)](Result<AppendResult> result) mutable {
-    promise.set_value(std::move(result));
-  });
+  log.Append(std::move(batch), terms,
+             [promise = std::move(promise)](Result<AppendResult> result) mutable {
+               promise.set_value(std::move(result));
+             });
   return future;
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <future>
 #include <string>
@@ -38,7 +39,12 @@ records::ValidatedBatch BatchOf(const Values& values, const From& from = {},
 records::ValidatedBatch MarkerOf(records::ControlType type, const From& from);
 
 // Appends, and what the answer will be.
-std::future<Result<AppendResult>> StartAppend(PartitionLog& log, records::ValidatedBatch batch);
+std::future<Result<AppendResult>> StartAppend(PartitionLog& log, records::ValidatedBatch batch,
+                                              const AppendTerms& terms = {});
+template <class T>
+bool IsReady(const std::future<T>& future) {
+  return future.valid() && future.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+}
 // Waits for the answer.
 Result<AppendResult> AppendAndWait(PartitionLog& log, records::ValidatedBatch batch);
 Result<Offset> AdvanceLogStartAndWait(PartitionLog& log, Offset to);

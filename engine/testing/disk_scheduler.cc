@@ -4,12 +4,12 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <chrono>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <ranges>
-#include <thread>
+
+#include "engine/testing/comes_true.h"
 
 namespace gneiss::engine::testing {
 namespace {
@@ -56,14 +56,12 @@ bool DiskScheduler::EndOne(std::size_t choice) {
 }
 
 // Twice, because a thread may wake one that the first pass has already seen.
-void DiskScheduler::AwaitQuiet() {
+bool DiskScheduler::AwaitQuiet() {
   const auto is_quiet = [](int /*pass*/) {
     const std::filesystem::directory_iterator tasks("/proc/self/task");
     return std::none_of(begin(tasks), end(tasks), IsOtherThreadAwake);
   };
-  do {
-    std::this_thread::sleep_for(std::chrono::microseconds(200));
-  } while (!std::ranges::all_of(std::views::iota(0, 2), is_quiet));
+  return ComesTrue([&] { return std::ranges::all_of(std::views::iota(0, 2), is_quiet); });
 }
 
 }  // namespace gneiss::engine::testing

@@ -23,8 +23,8 @@ class DiskScheduler {
   bool EndOne(std::size_t choice) EXCLUDES(mutex_);
 
   // Returns when all other threads of the process sleep. What waits then follows from the earlier
-  // choices, except where threads have raced or a timer has fired.
-  static void AwaitQuiet();
+  // choices, except where threads have raced or a timer has fired. False: they never did.
+  static bool AwaitQuiet();
 
  private:
   Mutex mutex_;
