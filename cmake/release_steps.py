@@ -134,7 +134,10 @@ STEPS = [
     *_kafka_tests("standalone", 2),
     *_kafka_tests("combined", 1),
     _soak("simulations", 15),
-    Step("mutations", 12, "server/testing/replication/mutations.py", OPTIMIZED),
+    Step(
+        "mutations", 12, "cmake/mutations.py server/testing/replication/mutations.toml", OPTIMIZED
+    ),
+    Step("mutations-pipeline", 12, "cmake/mutations.py engine/testing/mutations.toml", OPTIMIZED),
     _soak("faults", 65),
     *_parts(2, _soak("tiered", 18, "SOAK_SECONDS=1800")),
     _soak("backup", 18),

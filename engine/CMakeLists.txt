@@ -148,6 +148,10 @@ gneiss_test(engine_segment_test
   DEPS gneiss_engine_testing)
 
 gneiss_test(engine_pipeline_test SOURCES store/pipeline_simulation_test.cc DEPS gneiss_engine_testing)
+# The release check runs the mutations themselves.
+add_test(NAME pipeline_mutations_apply
+  COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/mutations.py --check
+          ${CMAKE_CURRENT_SOURCE_DIR}/testing/mutations.toml)
 
 gneiss_test(engine_full_disk_test
   SOURCES

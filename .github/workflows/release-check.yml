@@ -20,7 +20,7 @@ jobs:
       matrix:
         steps:
           - "test-.* long-.* lint package"
-          - "upgrade mutations recipes"
+          - "upgrade mutations.* recipes"
           - "asan-.*"
           - "tsan-.*"
           - "cores-.*"

@@ -11,4 +11,5 @@ gneiss_test(replication_simulation_test ALONE
 
 # The release check runs the mutations themselves.
 add_test(NAME replication_mutations_apply
-  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/mutations.py --check)
+  COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/mutations.py --check
+          ${CMAKE_CURRENT_SOURCE_DIR}/mutations.toml)
