@@ -717,6 +717,25 @@ TEST_F(PowerCutWhileMovingTest, WhatHasMovedIsThere) {
   EXPECT_EQ(PortraitOf(*log_), before);
 }
 
+// A transaction's batch in the next store would be durable before the state that it builds on.
+TEST_F(PowerCutWhileMovingTest, ADeferredFsyncEndsBeforeTheNextStoreTakesWrites) {
+  config_.syncs_appends = true;
+  StartOnWeakPower();
+  Append({"makes the column family"});
+  {
+    LogMove move = MoveOfLog();
+    const auto copied = move.PauseCleaning();
+    ASSERT_TRUE(copied);
+    move.NoteFacts();
+    ASSERT_TRUE(testing::StartAppend(*log_, BatchOf({"deferred"}), {.defers_sync = true}).get());
+    ASSERT_TRUE(move.HoldWrites(StoreIn(Elsewhere()), *copied));
+    move.GoOnAsBefore();
+    move.ResumeCleaning();
+  }
+  LosePower();
+  EXPECT_EQ(log_->offsets().log_end, Offset(2));
+}
+
 TEST_F(PartitionMoverTest, AReplicaKeepsItsMarks) {
   Append({"a"});
   ASSERT_TRUE(AwaitLog(
