@@ -54,6 +54,11 @@ class JournalReplay {
   Status Apply(const JournalRecord& record) {
     GNEISS_ASSIGN_OR_RETURN(Target* const target, TargetOf(record.file));
     if (target->size == 0) return {};
+    if (!target->buffered.empty()) {
+      if (record.position == target->size + target->buffered.size() && !IsSuperseded(record))
+        return Buffer(*target, record.blocks);
+      GNEISS_RETURN_IF_ERROR(WriteBuffered(*target));
+    }
     if (target->mapping == nullptr || target->mapping->size() < target->size) {
       GNEISS_ASSIGN_OR_RETURN(target->mapping,
                               FileMapping::Open(target->path, std::bit_ceil(target->size)));
@@ -70,11 +75,13 @@ class JournalReplay {
     if (record.position > target->size)
       GNEISS_RETURN_IF_ERROR(
           Write(*target, target->size, std::string(record.position - target->size, '\xff')));
+    if (record.position == target->size) return Buffer(*target, record.blocks);
     return Write(*target, record.position, record.blocks);
   }
 
   Status SyncSegments() {
     constexpr std::size_t kThreads = 8;
+    GNEISS_RETURN_IF_ERROR(WriteAllBuffered());
     std::vector<std::filesystem::path> paths;
     for (const auto& [name, target] : std::exchange(targets_, {})) {
       if (target.size > 0) paths.push_back(target.path);
@@ -97,6 +104,7 @@ class JournalReplay {
     std::size_t size = 0;        // 0 if it was sealed or deleted
     bool is_identified = false;  // as the file that the records are of
     std::shared_ptr<const FileMapping> mapping;
+    std::string buffered;  // continues the file
   };
 
   Result<Target*> TargetOf(const SegmentFile& file) {
@@ -117,6 +125,25 @@ class JournalReplay {
     sst::DataBlockReader reader(AsBytes(record.blocks));
     return next != segments_.end() && next->family_id == record.file.family_id &&
            reader.NextBatch() && next->begin <= reader.base_offset();
+  }
+
+  // A lost tail has many small records, and each write has to open the file.
+  Status Buffer(Target& target, std::string_view blocks) {
+    constexpr std::size_t kBufferedBytesMax = std::size_t{8} << 20;
+    target.buffered += blocks;
+    buffered_bytes_ += blocks.size();
+    return buffered_bytes_ < kBufferedBytesMax ? Status() : WriteAllBuffered();
+  }
+
+  Status WriteBuffered(Target& target) {
+    if (target.buffered.empty()) return {};
+    buffered_bytes_ -= target.buffered.size();
+    return Write(target, target.size, std::exchange(target.buffered, {}));
+  }
+
+  Status WriteAllBuffered() {
+    for (auto& [name, target] : targets_) GNEISS_RETURN_IF_ERROR(WriteBuffered(target));
+    return {};
   }
 
   Status Write(Target& target, std::size_t position, std::string_view text) {
@@ -148,7 +175,7 @@ class JournalReplay {
   bool has_failed_sync_ = HasFailedSync(directory_.parent_path());
   std::vector<SegmentFile> segments_;
   std::map<SegmentFile, Target> targets_;
-  std::size_t written_ = 0;
+  std::size_t written_ = 0, buffered_bytes_ = 0;
 };
 
 Status DeleteJournalFiles(const std::vector<std::filesystem::path>& paths,

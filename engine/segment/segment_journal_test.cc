@@ -40,6 +40,14 @@ TEST_F(SegmentJournalTest, ItRestoresWhatAPowerCutTakesFromASegment) {
   EXPECT_TRUE(Journals().empty());
 }
 
+TEST_F(SegmentJournalTest, ItRestoresMoreThanAReplayBuffers) {
+  for (char filler = 0; filler < 100; ++filler) Append({written_.emplace_back(100'000, filler)});
+  CutPower();
+  ASSERT_LT(std::filesystem::file_size(SegmentPath()), 1'000'000U);
+  Open();
+  EXPECT_TRUE(ReadAll() == written_);
+}
+
 TEST_F(SegmentJournalTest, ReadersGetTheTailAndTheFileAlike) {
   Write(10);
   EXPECT_LT(InFile(), 1000U);
