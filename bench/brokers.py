@@ -21,6 +21,7 @@ from typing import Protocol
 
 import machine
 from harness import java_programs, packages
+from harness.disks import Disk
 from harness.ports import free_port
 from harness.process import Process
 from harness.waiting import wait_until
@@ -319,6 +320,20 @@ def data_directory(flags: argparse.Namespace) -> Iterator[str]:
         yield directory
     finally:
         shutil.rmtree(directory, ignore_errors=True)
+
+
+@contextlib.contextmanager
+def slow_fsyncs(delay_ms: float | None) -> Iterator[str]:
+    """Adds that time to each fsync of the brokers that are started meanwhile. Yields words for the
+    description of the run."""
+    if not delay_ms:
+        yield ""
+        return
+    with tempfile.TemporaryDirectory() as folder:
+        os.environ.setdefault("COMPAT_BUILD_DIR", str(ROOT / "build"))
+        os.environ.update(Disk(pathlib.Path(folder)).environment)
+        os.environ["COMPAT_FSYNC_DELAY_US"] = str(round(delay_ms * 1000))
+        yield f", with {delay_ms:g} ms more for each fsync"
 
 
 OneRun = Callable[[argparse.Namespace, Command, str], Figures]

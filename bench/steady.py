@@ -20,18 +20,15 @@ import argparse
 import contextlib
 import json
 import os
-import pathlib
 import resource
 import subprocess
 import sys
-import tempfile
 import time
 
 import brokers
 import machine
 from brokers import ROOT, Broker, Command, Figures, PeakMemory, proc_value
 from combined_nodes import CombinedNodes
-from harness.disks import Disk
 
 TOPIC, IDLE_TOPIC, WARM_UP_TOPIC = "steady", "idle", "warm-up"
 RECORD_BYTES = 1000
@@ -203,12 +200,8 @@ def main() -> None:
     if flags.memory_mb:
         resource.setrlimit(resource.RLIMIT_RSS, (flags.memory_mb << 20,) * 2)
     what = f"{flags.mb_per_s:g} MB/s over {flags.partitions} partitions for {flags.seconds} s"
-    with tempfile.TemporaryDirectory() as folder:
-        if flags.fsync_delay_ms:
-            os.environ.setdefault("COMPAT_BUILD_DIR", str(ROOT / "build"))
-            os.environ.update(Disk(pathlib.Path(folder)).environment)
-            os.environ["COMPAT_FSYNC_DELAY_US"] = str(round(flags.fsync_delay_ms * 1000))
-            what += f", with {flags.fsync_delay_ms:g} ms more for each fsync"
+    with brokers.slow_fsyncs(flags.fsync_delay_ms) as slow:
+        what += slow
         brokers.print_spreads(brokers.run_in_turn(flags, rows[flags.row], f"{flags.row}: {what}"))
 
 

@@ -3,6 +3,7 @@
 """How many transactions a second producers can make, one after the other; all brokers in turn.
 
     bench/transactions.py --gneiss build/bin/gneiss [--producers 1 8] [--only gneiss]
+    bench/transactions.py --offsets --fsync_delay_ms 2
 
 A transaction is some records to a partition and a commit, by requests as bytes. Protocol 2 is that
 of the Java client since 4.0 (KIP-890). By protocol 1, that of older clients and of librdkafka, a
@@ -19,7 +20,7 @@ import sys
 import time
 from multiprocessing.synchronize import Barrier
 
-from brokers import Broker, Command, Figures, flag_parser, print_spreads, run_in_turn
+from brokers import Broker, Command, Figures, flag_parser, print_spreads, run_in_turn, slow_fsyncs
 from harness.records import crc32c, varint
 from raw_client import Client
 
@@ -30,6 +31,7 @@ GIVE_UP = 60
 LATER = {14, 15, 16, 51}
 ADD_PAUSE, PAUSE = 0.02, 0.1  # of the Java client: for a new partition, for anything else
 PRODUCE, INIT_PRODUCER_ID, ADD_PARTITIONS, END_TXN = 0, 22, 24, 26
+ADD_OFFSETS, TXN_OFFSET_COMMIT = 25, 28
 TRANSACTIONAL = 0x10
 SEQUENCE_BITS, EPOCH_BITS = 32, 16
 
@@ -92,6 +94,7 @@ class Producer:
         self._name = compact(f"protocol {protocol}, producer {number}".encode())
         self._partition = struct.pack(">i", number)
         self._count, self._sequence = flags.records, 0
+        self._sends_offsets = flags.offsets
         body = self._name + struct.pack(">iqh", TIMEOUT_MS, -1, -1)
         answer = self._until_done(INIT_PRODUCER_ID, 4, body, 4, PAUSE)
         self._producer_id, self._epoch = struct.unpack_from(">qh", answer, 6)
@@ -108,6 +111,8 @@ class Producer:
         body = self._name + struct.pack(">hi", -1, TIMEOUT_MS)
         body += array(topic + array(self._partition + batch + b"\0") + b"\0")
         self._until_done(PRODUCE, 10 + self._protocol, body, 1 + len(topic) + 1 + 4, PAUSE)
+        if self._sends_offsets:
+            self._send_offset(topic)
         body = self._name + self._caller() + b"\1"
         answer = self._until_done(END_TXN, 3 + self._protocol, body, 4, PAUSE)
         if self._protocol == 1:
@@ -117,6 +122,16 @@ class Producer:
         if producer_id != self._producer_id:  # after 32766 transactions
             self._producer_id = producer_id
             self._batches = Batches(producer_id, self._count, self._record_bytes)
+
+    def _send_offset(self, topic: bytes) -> None:
+        """To the group that has the name of the transactional id, without membership."""
+        if self._protocol == 1:
+            self._until_done(ADD_OFFSETS, 3, self._name + self._caller() + self._name, 4, PAUSE)
+        body = self._name * 2 + self._caller() + struct.pack(">i", -1) + compact(b"") + b"\0"
+        offset = self._partition + struct.pack(">qi", 1, -1) + b"\0\0"
+        body += array(topic + array(offset) + b"\0")
+        error_at = 4 + 1 + len(topic) + 1 + 4
+        self._until_done(TXN_OFFSET_COMMIT, 3 + self._protocol, body, error_at, PAUSE)
 
     def _caller(self) -> bytes:
         return struct.pack(">qh", self._producer_id, self._epoch)
@@ -183,6 +198,8 @@ def one_run(flags: argparse.Namespace, command: Command, directory: str) -> Figu
         client = Client(broker.port)
         client.create({TOPIC: max(flags.producers)})
         client.wait_for_coordinator("any", key_type=1)
+        if flags.offsets:
+            client.wait_for_coordinator("any")
         for protocol in flags.protocols:
             for producers in flags.producers:
                 found = measure(flags, broker.port, producers, protocol)
@@ -203,9 +220,12 @@ def main() -> None:
     parser.add_argument("--record_bytes", type=int, default=100)
     parser.add_argument("--seconds", type=float, default=10, help="of each figure")
     parser.add_argument("--warm_up", type=float, default=5, help="seconds before that")
+    parser.add_argument("--offsets", action="store_true", help="each also commits an offset")
+    parser.add_argument("--fsync_delay_ms", type=float, help="added to each fsync")
     flags = parser.parse_args()
     what = f"{flags.records} records of {flags.record_bytes} bytes per transaction"
-    print_spreads(run_in_turn(flags, one_run, what))
+    with slow_fsyncs(flags.fsync_delay_ms) as slow:
+        print_spreads(run_in_turn(flags, one_run, what + slow))
 
 
 if __name__ == "__main__":
