@@ -55,6 +55,21 @@ TEST_F(CommitterPipelineTest, AnUnsyncedBatchDoesNotOvertake) {
   EXPECT_EQ(ReadAll(), written_);
 }
 
+TEST_F(CommitterPipelineTest, TheFsyncsOfLargeBatchesOverlapAndAreAnsweredInOrder) {
+  const auto other =
+      engine_->OpenPartition({"other", PartitionId(0)}, Uuid::Random(), config_).value();
+  ASSERT_TRUE(testing::AppendAndWait(*other, testing::BatchOf({"first"})));
+  const auto held = HoldNextSync(On::kSegments);
+  const std::string large(kJournaledBytesMax, 'L');
+  Answer first = Start(large);
+  held->has_begun.acquire();
+  Answer second = testing::StartAppend(*other, testing::BatchOf({large}));
+  EXPECT_TRUE(testing::ComesTrue([&] { return held->syncs == 2; }));
+  EXPECT_FALSE(testing::IsReady(second));
+  held->may_end.release();
+  EXPECT_TRUE(first.get() && second.get());
+}
+
 TEST_F(CommitterPipelineTest, ASmallBatchIsNotJournaledBeforeALargeOneIsDurable) {
   Write(2);
   const auto held = HoldNextSync(On::kSegments);

@@ -12,6 +12,7 @@
 #include "engine/base/rocks_status.h"
 #include "engine/store/committer.h"
 #include "engine/store/last_append.h"
+#include "protocol/base/process_memory.h"
 
 namespace gneiss::engine {
 namespace {
@@ -29,10 +30,19 @@ bool IsOfPartition(const format::StateFact& fact) {
   return fact.key.front() == static_cast<char>(format::KeySpace::kPartition);
 }
 
+// The fsyncs of several groups keep the disk busy. Stacks count against the memory limit.
+std::size_t SyncerCount() {
+  constexpr std::size_t kSyncersMax = 4, kHeadroomPerSyncer = std::size_t{256} << 20;
+  return std::min(kSyncersMax, 1 + (ProcessMemory::Own().Headroom() / kHeadroomPerSyncer));
+}
+
 }  // namespace
 
 SegmentWrites::SegmentWrites(Options options)
-    : options_(std::move(options)), busy_limit_(options_.busy_bytes) {}
+    : options_(std::move(options)),
+      busy_limit_(options_.busy_bytes),
+      syncers_("segment-sync",
+               {.threads_max = SyncerCount(), .idle_max = std::chrono::seconds(10)}) {}
 
 SegmentWrites::Share& SegmentWrites::ShareOf(const std::shared_ptr<Family>& family) {
   SegmentList& list = family->segments();
@@ -238,7 +248,7 @@ Status SegmentWrites::SyncAll(const SegmentList::Segments& segments) const {
 
 void SegmentWrites::BeginSync(const std::function<Synced()>& add_wait) {
   SegmentList::Segments unsynced = UnsyncedOf(awaited_);
-  // The disk gets all of it while the syncer still waits for earlier groups.
+  // The disk gets all of it while the syncers still wait for earlier groups.
   std::ranges::for_each(unsynced, &Segment::BeginSync);
   for (const auto& family : std::exchange(written_, {})) {
     SegmentList& list = family->segments();
@@ -261,11 +271,11 @@ void SegmentWrites::BeginSync(const std::function<Synced()>& add_wait) {
     done(synced);
   };
   // NOLINTNEXTLINE(bugprone-use-after-move): a refused task is not moved from
-  if (!syncer_.Post(std::move(sync))) sync();
+  if (!syncers_.Post(std::move(sync))) sync();
 }
 
 void SegmentWrites::Stop() {
-  syncer_.Stop();
+  syncers_.Stop();
   if (options_.journal != nullptr) options_.journal->AwaitWriter();
 }
 

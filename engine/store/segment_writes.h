@@ -123,7 +123,7 @@ class SegmentWrites {
   bool needs_log_sync_ = false;
   bool has_deferred_ = false, follows_deferred_ = false;
   bool has_batch_ = false;  // the group, for a segment or not
-  Worker syncer_{"segment-sync", {.idle_max = std::chrono::seconds(10)}};
+  Worker syncers_;          // each takes one group at a time
 };
 
 }  // namespace gneiss::engine
