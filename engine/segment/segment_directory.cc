@@ -262,9 +262,12 @@ bool SegmentDirectory::admits_steady() const {
          std::cmp_less(taken, steady_memory_ / kMemoryPerBatch / kSteadyBatchesLeast);
 }
 
+// Larger writes cost less, but only a few partitions can be fast enough for that to matter.
 std::size_t SegmentDirectory::TailBytesMax() const {
+  constexpr std::size_t kBytesOfLargeTails = std::size_t{8} << 20, kSmallTailBytes = 64 << 10;
   const auto seats = static_cast<std::size_t>(std::max(seats_taken_->load(), 1));
-  return std::min(tail_memory_ / seats, kTailBytesMax);
+  return std::min(tail_memory_ / seats,
+                  std::clamp(kBytesOfLargeTails / seats, kSmallTailBytes, kTailBytesMax));
 }
 
 void SegmentDirectory::SetTailMemory(std::size_t of_store, std::size_t of_process) {

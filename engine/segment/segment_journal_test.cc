@@ -53,7 +53,7 @@ TEST_F(SegmentJournalTest, ReadersGetTheTailAndTheFileAlike) {
   EXPECT_LT(InFile(), 1000U);
   const auto early = Read(Offset(0), {.bytes_max = SIZE_MAX, .upper_bound = Offset(10)});
   for (int i = 0; i < 300; ++i) {
-    Write(1, static_cast<char>('a' + (i % 26)));
+    Append({written_.emplace_back(kTailBytesMax / 90, static_cast<char>('a' + (i % 26)))});
     const auto end = Offset(std::ssize(written_));
     const auto view = Read(end - 3, {.bytes_max = SIZE_MAX, .upper_bound = end});
     ASSERT_EQ(testing::ValuesOf(*view), Values(written_.end() - 3, written_.end()));

@@ -9,8 +9,8 @@
 
 namespace gneiss::engine {
 
-// A tail of this size is written to its file.
-inline constexpr std::size_t kTailBytesMax = std::size_t{64} << 10;
+// A tail of this size is written to its file; sooner where there are many.
+inline constexpr std::size_t kTailBytesMax = std::size_t{256} << 10;
 
 // SegmentTail has the bytes of a segment from one position on, which its file may lack yet. It is
 // only appended to, so readers can keep what they have found in it.

@@ -78,6 +78,10 @@ class PipelineSimulation : public testing::JournalFixture {
       Send(one);  // so that it has a store and a column family
       one.answers.back().wait();
     }
+    // Tails are written at once, in the background, or only by a checkpoint.
+    const std::size_t tails = std::array{0UZ, 20'000UZ, 1UZ << 20}.at(Pick(3));
+    for (const auto& store : engine_->stores())
+      store->SetBudget({.tail_memory = tails, .all_tail_memory = 10 * tails});
   }
 
   // The state's partition comes first.
@@ -145,7 +149,7 @@ class PipelineSimulation : public testing::JournalFixture {
     const bool is_state = &one == &state();
     const AppendTerms terms{.may_skip_sync = Pick(12) == 0, .defers_sync = is_state};
     const bool is_transactional = !is_state && Pick(8) == 0;
-    const std::size_t bytes = !is_state && Pick(25) == 0 ? kJournaledBytesMax : Pick(3000);
+    const std::size_t bytes = !is_state && Pick(15) == 0 ? kJournaledBytesMax : Pick(3000);
     const bool follows_state = is_transactional && CanJoin(*state().log, *one.log);
     one.sent.push_back(
         {.value = std::to_string(++count_) + std::string(bytes, 'x'),
