@@ -42,7 +42,7 @@ class PipelineSimulation : public testing::JournalFixture {
     engine_options_.stores_min = 2;
     config_ = {.retention_ms = -1, .syncs_appends = true};
     disk().BeforeEachEnds(
-        [scheduler = scheduler_](const std::string& file) { scheduler->Await(file); });
+        [scheduler = scheduler_](const std::string& file) { Await(*scheduler, file); });
   }
 
   void TestBody() override {
@@ -60,6 +60,12 @@ class PipelineSimulation : public testing::JournalFixture {
  private:
   // Partition 0 is a coordinator's log, whose fsyncs are deferred.
   SimulatedLog& state() { return logs_.front(); }
+  // The thread that appends stands for an event loop. It would also wait for itself.
+  static inline thread_local bool is_appending_ = false;
+  static void Await(testing::DiskScheduler& scheduler, const std::string& file) {
+    ASSERT_FALSE(is_appending_) << "the appending thread waits for " << file;
+    scheduler.Await(file);
+  }
   std::size_t Pick(std::size_t count) { return random_() % count; }
   static Offset At(std::size_t index) { return Offset(static_cast<std::int64_t>(index)); }
   static std::size_t IndexOf(Offset offset) { return static_cast<std::size_t>(offset.value()); }
@@ -140,7 +146,7 @@ class PipelineSimulation : public testing::JournalFixture {
     constexpr std::array kKinds{On::kWal, On::kSegments, On::kJournal};
     stalled_kind_ = kKinds.at(Pick(kKinds.size()));
     stalled_->Hold();
-    disk().BeforeSync(stalled_kind_, [stalled = stalled_] { stalled->Await(""); });
+    disk().BeforeSync(stalled_kind_, [stalled = stalled_] { Await(*stalled, "an fsync"); });
     for (; steps > 0; --steps) Step();
     while (scheduler_->EndOne(random_())) Settle();
   }
@@ -157,8 +163,10 @@ class PipelineSimulation : public testing::JournalFixture {
          .state_records = follows_state ? IndexOf(state().log->offsets().high_watermark) : 0});
     const testing::From from{.producer_id = is_transactional ? count_ : -1,
                              .transactional = is_transactional};
+    is_appending_ = true;
     one.answers.push_back(
         testing::StartAppend(*one.log, testing::BatchOf({one.sent.back().value}, from), terms));
+    is_appending_ = false;
   }
 
   // Afterwards the partition writes to the WAL for a while.
