@@ -94,7 +94,6 @@ def simulate(mutation: Mutation, builder: Builder, unchanged: dict[str, str]) ->
     }
     program = builder.link(mutation.name, list((unchanged | edited).values()))
     env = {name: value for name, value in os.environ.items() if "_SEED" not in name}
-    env["LD_LIBRARY_PATH"] = str(builder.build / "lib/gneiss")
     if mutation.seed is not None:
         env[f"{builder.simulation.seeds}_SEED"] = str(mutation.seed)
         env[f"{builder.simulation.seeds}_SEEDS"] = str(RARE_FAULT_SEEDS)
