@@ -61,9 +61,9 @@ class PipelineSimulation : public testing::JournalFixture {
   // Partition 0 is a coordinator's log, whose fsyncs are deferred.
   SimulatedLog& state() { return logs_.front(); }
   // The thread that appends stands for an event loop. It would also wait for itself.
-  static inline thread_local bool is_appending_ = false;
+  static inline thread_local bool is_appending = false;
   static void Await(testing::DiskScheduler& scheduler, const std::string& file) {
-    ASSERT_FALSE(is_appending_) << "the appending thread waits for " << file;
+    ASSERT_FALSE(is_appending) << "the appending thread waits for " << file;
     scheduler.Await(file);
   }
   std::size_t Pick(std::size_t count) { return random_() % count; }
@@ -163,10 +163,10 @@ class PipelineSimulation : public testing::JournalFixture {
          .state_records = follows_state ? IndexOf(state().log->offsets().high_watermark) : 0});
     const testing::From from{.producer_id = is_transactional ? count_ : -1,
                              .transactional = is_transactional};
-    is_appending_ = true;
+    is_appending = true;
     one.answers.push_back(
         testing::StartAppend(*one.log, testing::BatchOf({one.sent.back().value}, from), terms));
-    is_appending_ = false;
+    is_appending = false;
   }
 
   // Afterwards the partition writes to the WAL for a while.
