@@ -100,6 +100,7 @@ class SegmentList {
   void SetSyncing(const std::shared_future<bool>& is_synced) {
     if (!is_durable_) syncing_ = is_synced;
   }
+  bool is_syncing() const { return syncing_.valid(); }
   void AwaitSync() {
     if (syncing_.valid()) SetDurable(syncing_.get());
   }

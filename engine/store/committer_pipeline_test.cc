@@ -87,6 +87,19 @@ TEST_F(CommitterPipelineTest, ASmallBatchIsNotJournaledBeforeALargeOneIsDurable)
   EXPECT_TRUE(is_journaled());
 }
 
+TEST_F(CommitterPipelineTest, ANewSegmentDoesNotOvertakeTheTailOfAFullOne) {
+  Partition()->segments().SetBytesMax(1);
+  const auto held = HoldNextSync();
+  Answer last = Start("fills the segment");
+  held->has_begun.acquire();
+  const auto full = Partition()->segments().segments()->back();
+  Answer first = StartAppend(testing::BatchOf({"begins the next"}));
+  EXPECT_TRUE(testing::ComesTrue([&] { return Segments() == 2; }));
+  EXPECT_TRUE(full->is_synced());
+  held->may_end.release();
+  EXPECT_TRUE(last.get() && first.get());
+}
+
 TEST_F(CommitterPipelineTest, ParkingWaitsForIt) {
   const auto held = HoldNextSync();
   Answer answer = Start("first");

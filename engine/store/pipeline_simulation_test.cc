@@ -84,10 +84,18 @@ class PipelineSimulation : public testing::JournalFixture {
       Send(one);  // so that it has a store and a column family
       one.answers.back().wait();
     }
+    for (const auto& store : engine_->stores()) RollSomeSegmentsEarly(*store);
     // Tails are written at once, in the background, or only by a checkpoint.
     const std::size_t tails = std::array{0UZ, 20'000UZ, 1UZ << 20}.at(Pick(3));
     for (const auto& store : engine_->stores())
       store->SetBudget({.tail_memory = tails, .all_tail_memory = 10 * tails});
+  }
+
+  void RollSomeSegmentsEarly(Store& store) {
+    for (const SimulatedLog& one : logs_) {
+      const auto family = store.FindFamily({wide_id_, one.log->topic_partition().partition});
+      if (family != nullptr && Pick(3) == 0) family->segments().SetBytesMax(5000);
+    }
   }
 
   // The state's partition comes first.

@@ -36,6 +36,11 @@ std::size_t SyncerCount() {
   return std::min(kSyncersMax, 1 + (ProcessMemory::Own().Headroom() / kHeadroomPerSyncer));
 }
 
+void AddUnsynced(const SegmentList& list, SegmentList::Segments& unsynced) {
+  if (const auto segments = list.segments())
+    std::ranges::remove_copy_if(*segments, std::back_inserter(unsynced), &Segment::is_synced);
+}
+
 }  // namespace
 
 SegmentWrites::SegmentWrites(Options options)
@@ -150,11 +155,27 @@ void SegmentWrites::TakeFacts(Commit& commit, Share& share) {
   commit.facts.erase(told.begin(), told.end());
 }
 
-// The file that the share goes to. After a failure offsets may go on elsewhere.
+// A crash must not keep a new segment and take synced batches before it, which may still be on
+// their way to the disk: a start would find a gap, and doubt the transactions that span it.
+Status SegmentWrites::SyncBeforeRolls() {
+  SegmentList::Segments unsynced;
+  for (const Share& share : shares_) {
+    if (share.batches.empty()) continue;
+    SegmentList& list = share.family->segments();
+    // After a failure offsets may go on elsewhere.
+    if (list.open() != nullptr && list.open()->end() != share.batches.front().base_offset)
+      list.CloseOpen();
+    if (list.open() == nullptr && (share.is_awaited || list.is_durable() || list.is_syncing()))
+      AddUnsynced(list, unsynced);
+  }
+  std::ranges::for_each(unsynced, &Segment::BeginSync);
+  return SyncAll(unsynced);
+}
+
+// The file that the share goes to.
 rocksdb::Status SegmentWrites::Open(const Share& share) {
   SegmentList& list = share.family->segments();
   const Offset begin = share.batches.front().base_offset;
-  if (list.open() != nullptr && list.open()->end() != begin) list.CloseOpen();
   if (list.open() != nullptr) return rocksdb::Status::OK();
   if (const Status forgotten = options_.journal->Forget({share.family->id(), begin}); !forgotten)
     return ToRocks(forgotten.error());
@@ -174,6 +195,7 @@ bool SegmentWrites::MayJournal(const SegmentList& list) const {
 
 rocksdb::Status SegmentWrites::Write() {
   GNEISS_FAULT_POINT("segment.before_write");
+  if (const Status synced = SyncBeforeRolls(); !synced) return ToRocks(synced.error());
   for (Share& share : shares_) {
     if (share.batches.empty()) continue;
     if (rocksdb::Status opened = Open(share); !opened.ok()) return opened;
@@ -232,10 +254,7 @@ SegmentList::Segments SegmentWrites::UnsyncedOf(
     const std::vector<std::shared_ptr<Family>>& families) {
   SegmentList::Segments unsynced;
   for (const auto& family : families) {
-    if (family->segments().is_durable()) continue;
-    const auto segments = family->segments().segments();
-    if (segments == nullptr) continue;
-    std::ranges::remove_copy_if(*segments, std::back_inserter(unsynced), &Segment::is_synced);
+    if (!family->segments().is_durable()) AddUnsynced(family->segments(), unsynced);
   }
   return unsynced;
 }

@@ -104,6 +104,7 @@ class SegmentWrites {
   };
   Share& ShareOf(const std::shared_ptr<Family>& family);
   void TakeFacts(Commit& commit, Share& share);
+  Status SyncBeforeRolls();
   rocksdb::Status Open(const Share& share);
   bool MayJournal(const SegmentList& list) const;
   static SegmentList::Segments UnsyncedOf(const std::vector<std::shared_ptr<Family>>& families);
