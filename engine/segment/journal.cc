@@ -24,6 +24,12 @@ constexpr std::size_t kSyncThreads = 16;
 
 bool IsForGood(const Status& status) { return !status && status.error().code != Errc::kDiskFull; }
 
+// Its records might continue bytes that are neither journaled nor in their segment.
+bool FollowsFailure(const Journal::Request& request) {
+  const MutexLock lock(request.member->mutex);
+  return !request.member->failed.empty();
+}
+
 }  // namespace
 
 Journal::Journal(const std::filesystem::path& log_dir, std::shared_ptr<rocksdb::FileSystem> files,
@@ -84,7 +90,7 @@ void Journal::RunWrites() {
       is_writing_ = !requests.empty();
       if (!is_writing_) return;
     }
-    const bool is_journaled = Write(requests);
+    const bool is_journaled = std::ranges::none_of(requests, FollowsFailure) && Write(requests);
     std::vector<Entry> due;
     {
       const CommitBurst burst;  // an event loop is woken once for all of them

@@ -224,6 +224,24 @@ TEST_F(CommitterPipelineTest, LateFactsThatAreStoredDoNotFailWithAnEarlierGroup)
   Abandon();
 }
 
+TEST_F(CommitterPipelineTest, ABatchIsNotJournaledBehindOneThatAFullDiskRefused) {
+  Write(1);
+  const auto held = HoldNextSync();
+  disk().FailSyncs(On::kJournal, rocksdb::IOStatus::NoSpace());
+  disk().FailWrites(On::kSegments, rocksdb::IOStatus::NoSpace());
+  Answer refused = Start("refused");
+  held->has_begun.acquire();
+  Answer behind = Start("behind");
+  held->may_end.release();
+  EXPECT_FALSE(refused.get() || behind.get());
+  EXPECT_EQ(held->syncs, 1);
+  disk().FailSyncs(On::kJournal, rocksdb::IOStatus::OK());
+  CutPower();
+  disk().FailWrites(On::kSegments, rocksdb::IOStatus::OK());
+  Open();
+  EXPECT_GE(ReadAll().size(), 2U);
+}
+
 TEST_F(CommitterPipelineTest, AFailureFailsTheLaterGroupsAndWhatIsServedAfterwardsIsDurable) {
   const auto held = HoldNextSync();
   Answer first = Start("first");
