@@ -183,8 +183,10 @@ Result<std::uint32_t> ScanJournalFile(const std::filesystem::path& path,
       const auto index = LoadBigEndian<std::uint32_t>(&(*one)[kJournalIndexAt]);
       if (index != next && next >= synced) break;
       missing += index - std::exchange(next, index + 1);
-      GNEISS_RETURN_IF_ERROR(visit(DecodeJournalRecord(
-          LoadBigEndian<std::int32_t>(&(*one)[kJournalStoreAt]), one->substr(kJournalTargetAt))));
+      JournalRecord record = DecodeJournalRecord(
+          LoadBigEndian<std::int32_t>(&(*one)[kJournalStoreAt]), one->substr(kJournalTargetAt));
+      record.follows_damage = missing > 0;
+      GNEISS_RETURN_IF_ERROR(visit(record));
     }
     held.erase(held.begin(), one);
   }

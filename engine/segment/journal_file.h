@@ -32,6 +32,7 @@ struct JournalRecord {
   std::uint32_t position = 0;
   std::uint32_t previous_checksum = 0;  // the four bytes before `position`
   std::string_view blocks{};
+  bool follows_damage = false;  // a scan has missed records before it
 };
 using JournalVisitor = std::function<Status(const JournalRecord&)>;
 

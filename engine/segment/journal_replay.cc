@@ -64,7 +64,9 @@ class JournalReplay {
                               FileMapping::Open(target->path, std::bit_ceil(target->size)));
     }
     const std::string_view all = AsText(target->mapping->Slice(0, target->size));
-    target->is_identified = target->is_identified || Continues(record, all);
+    // The record that would have identified the file may be the damaged one.
+    target->is_identified = target->is_identified || Continues(record, all) ||
+                            (record.follows_damage && record.position > all.size());
     if (!target->is_identified) return {};
     const std::string_view stored = all.substr(std::min<std::size_t>(record.position, all.size()));
     // After a failed fsync the page cache may hold what the disk has not.
@@ -215,7 +217,9 @@ Status ReplayJournalFiles(const std::filesystem::path& log_dir, rocksdb::FileSys
   GNEISS_RETURN_IF_ERROR(DeleteJournalFiles(spares, files));  // first: the disk may be full
   GNEISS_ASSIGN_OR_RETURN(const auto journal, ListJournal(directory));
   std::map<int, Result<JournalReplay>> stores;
-  const auto apply = [&](const JournalRecord& record) -> Status {
+  bool has_damaged_file = false;
+  const auto apply = [&](JournalRecord record) -> Status {
+    record.follows_damage |= has_damaged_file;
     auto known = stores.find(record.store);
     if (known == stores.end()) {
       const std::filesystem::path store = log_dir / format::StoreDirectory(record.store);
@@ -231,6 +235,7 @@ Status ReplayJournalFiles(const std::filesystem::path& log_dir, rocksdb::FileSys
     EvictJournalFile(path);
     GNEISS_ASSIGN_OR_RETURN(const std::uint32_t missing, ScanJournalFile(path, apply));
     if (missing == 0) continue;
+    has_damaged_file = true;
     LOG(WARNING) << "the journal is damaged path=" << path.string() << " records=" << missing;
     KeepDamaged(directory, path, files);
   }

@@ -238,6 +238,17 @@ TEST_F(SegmentJournalTest, DamageAndAPowerCutTakeThePartitionOfflineAndSpareTheL
   EXPECT_EQ(ReadAll(), (Values{written_[0], written_[1], written_[3]}));
 }
 
+TEST_F(SegmentJournalTest, DamageToTheFirstRecordOfATailSparesTheLaterOnesToo) {
+  for (const char filler : {'a', 'b', 'c', 'd'}) Write(1, filler);
+  CutPower();
+  testing::FlipText(JournalDir(), kJournalExtension, written_[1]);
+  OpenEngine();
+  EXPECT_FALSE(engine_->OpenPartition(tp_, topic_id_, config_));
+  engine_options_.skips_lost_records = true;
+  Reopen();
+  EXPECT_EQ(ReadAll(), (Values{written_[0], written_[2], written_[3]}));
+}
+
 TEST_F(SegmentJournalTest, ALossAtItsEndTakesThePartitionOfflineIfTheLogEndWasNoted) {
   for (const char filler : {'a', 'b', 'c'}) Write(1, filler);
   ASSERT_TRUE(engine_->log_ends().RecordNow());
