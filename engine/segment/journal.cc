@@ -211,8 +211,10 @@ Status Journal::Checkpoint() {
     const MutexLock writing(write_mutex_);
     CloseFile();
   }
-  GNEISS_RETURN_IF_ERROR(CheckpointClosedFiles(false));
-  return DeleteSpares(TimePoint::max());
+  ++awaited_checkpoints_;
+  const Status done = CheckpointClosedFiles(false);
+  --awaited_checkpoints_;
+  return done ? DeleteSpares(TimePoint::max()) : done;
 }
 
 // A checkpoint gives back the disk space of the journal, and the memory of the tails.
@@ -242,9 +244,10 @@ void Journal::RunCheckpoints() {
   }
 }
 
+// Under load more files are closed meanwhile. They are left for the next call.
 Status Journal::CheckpointClosedFiles(bool is_background) {
   const MutexLock one_at_a_time(checkpoint_mutex_);
-  while (true) {
+  for (std::size_t left = kJournalFilesMax; left > 0; --left) {
     File* file = nullptr;  // stays in place, and the writer leaves it alone once it is closed
     {
       const MutexLock lock(mutex_);
@@ -258,6 +261,7 @@ Status Journal::CheckpointClosedFiles(bool is_background) {
     const MutexLock lock(mutex_);
     files_.pop_front();
   }
+  return {};
 }
 
 // One segment at a time while nobody waits, because the journal's own fsyncs queue behind them.
@@ -269,7 +273,7 @@ Status Journal::SyncEntries(File& file, bool is_background) {
     if (is_background && checkpointer_.is_stopping()) return Fail(Errc::kShuttingDown, "stopped");
     {
       const MutexLock lock(mutex_);
-      const bool hurries = !is_background || files_.size() > 2;
+      const bool hurries = awaited_checkpoints_ > 0 || files_.size() > 2;
       count = std::min(hurries ? kHurriedAtOnce : 1, synced.size() - first);
     }
     std::ignore = RunSyncs(count, [&](std::size_t i) {

@@ -103,6 +103,7 @@ class Journal {
   const std::shared_ptr<rocksdb::FileSystem> file_system_;
   const std::function<bool()> is_low_on_space_;
   std::atomic<std::size_t> file_bytes_ = 0;
+  std::atomic<int> awaited_checkpoints_ = 0;
 
   Mutex queue_mutex_;
   std::vector<Request> queue_ GUARDED_BY(queue_mutex_);

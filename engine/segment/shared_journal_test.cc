@@ -6,6 +6,8 @@
 #include <random>
 
 #include "engine/segment/segment_journal.h"
+#include "engine/testing/comes_true.h"
+#include "engine/testing/disk_scheduler.h"
 #include "engine/testing/journal_fixture.h"
 #include "protocol/base/testing/environment.h"
 
@@ -104,6 +106,28 @@ TEST_F(SharedJournalTest, AStoreThatIsClosedBesideOpenOnesGetsItsRecords) {
   ASSERT_EQ(Journals().size(), 1U);
   OpenAll();
   ExpectAllStored();
+}
+
+TEST_F(SharedJournalTest, ACheckpointHurriesOnceSomebodyWaitsForIt) {
+  WriteToAll(2);
+  const auto held = std::make_shared<testing::DiskScheduler>();
+  const auto begun = std::make_shared<std::atomic<int>>(0);
+  held->Hold();
+  disk().BeforeSync(On::kSegments, [held, begun] {
+    ++*begun;
+    held->Await("a segment");
+  });
+  // It makes the journal's files so small that the next write closes one.
+  const auto other =
+      SegmentJournal::Open({.store = dir_ / "store-09", .file_system = file_system_}).value();
+  EXPECT_TRUE(Start(0).get());
+  EXPECT_TRUE(testing::ComesTrue([&] { return *begun == 1; }));
+  auto awaited = std::async(std::launch::async, [&] { return other->Checkpoint(); });
+  EXPECT_TRUE(testing::DiskScheduler::AwaitQuiet());
+  EXPECT_TRUE(held->EndOne(0));
+  EXPECT_TRUE(testing::ComesTrue([&] { return *begun > 2; }));
+  held->Release();
+  EXPECT_TRUE(awaited.get());
 }
 
 // Appends are in flight, the journal wraps all the time, and its last write is torn.
