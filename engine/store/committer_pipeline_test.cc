@@ -172,6 +172,15 @@ TEST_F(DeferredSyncTest, ATransactionsBatchEntersASegmentOnlyAfterIt) {
   EXPECT_TRUE(answer.get());
 }
 
+TEST_F(DeferredSyncTest, SoDoesOneWhoseTopicHasJustOptedOutOfFsync) {
+  ASSERT_TRUE(Defer("added").get());
+  SetFlushMessages(1000);
+  const auto held = HoldNextSync(On::kWal);
+  held->may_end.release();
+  Append(testing::BatchOf({"a"}, {.producer_id = 8, .sequence = 0, .transactional = true}));
+  EXPECT_EQ(held->syncs, 1);
+}
+
 TEST_F(CommitterPipelineTest, AFollowerGetsABatchBeforeItsFsyncEndsAndNobodyElseDoes) {
   const LeaderEpoch epoch = log_->leader_epoch() + 1;
   ASSERT_TRUE(log_->BecomeLeader(epoch, Replication::kReplicated));

@@ -108,7 +108,7 @@ bool SegmentWrites::Take(Commit& commit, TimePoint now, std::vector<format::Stat
                            .records = batch.records.view()});
   share.bytes += share.batches.back().bytes();
   if (commit.sync && !std::exchange(share.is_awaited, true)) awaited_.push_back(family);
-  if (has_deferred_ && commit.sync && batch.is_transactional()) follows_deferred_ = true;
+  if (has_deferred_ && batch.is_transactional()) follows_deferred_ = true;
   if (commit.sync_by && std::ranges::find(due_, family) == due_.end()) due_.push_back(family);
   TakeFacts(commit, share);
   return true;
