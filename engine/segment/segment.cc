@@ -69,6 +69,7 @@ Result<std::shared_ptr<Segment>> Segment::Create(std::shared_ptr<SegmentDirector
   const SegmentFile file{.family_id = family_id, .begin = begin, .sealed = false};
   std::shared_ptr<Segment> segment(new Segment(directory, file));
   GNEISS_ASSIGN_OR_RETURN(auto writable, directory->Create(file));
+  segment->name_number_ = directory->NumberNewName();
   MutexLock lock(segment->mutex_);
   segment->writable_ = std::move(writable);
   return segment;
@@ -335,15 +336,11 @@ bool Segment::IsActiveSince(TimePoint time) const {
   return !closed_ && (fresh_since_ > time || tail_ != nullptr);
 }
 
-void Segment::NoteNameSynced() {
-  MutexLock lock(mutex_);
-  name_synced_ = true;
-}
-
 bool Segment::is_synced() const {
   const MutexLock lock(mutex_);
   if (sync_failure_) return false;
-  return file_.sealed || is_retired_ || (name_synced_ && synced_ == contents_.end);
+  return file_.sealed || is_retired_ ||
+         (synced_ == contents_.end && directory_->IsNameSynced(name_number_));
 }
 
 Status Segment::Sync() {
@@ -352,26 +349,24 @@ Status Segment::Sync() {
   SegmentDirectory::WritableFile file;
   SegmentFile named;
   std::uint64_t end = 0;
-  bool name_synced = false;
   {
     MutexLock lock(mutex_);
     if (sync_failure_) return std::unexpected(*sync_failure_);
-    if (file_.sealed || is_retired_ || (name_synced_ && synced_ == in_file_)) return {};
+    if (file_.sealed || is_retired_) return {};
+    if (synced_ == in_file_ && directory_->IsNameSynced(name_number_)) return {};
     file = writable_;
     named = file_;
     end = in_file_;
-    name_synced = name_synced_;
   }
   if (file == nullptr) {
     GNEISS_ASSIGN_OR_RETURN(file, directory_->Reopen(named));
   }
   Status synced =
       FromRocks(file->Sync(rocksdb::IOOptions(), nullptr), "sync the segment " + named.Name());
-  if (synced && !name_synced) synced = directory_->SyncNames();
+  if (synced) synced = directory_->SyncName(name_number_);
   if (!synced) return FailForGood(synced.error());
   MutexLock lock(mutex_);
   synced_ = std::max(synced_, end);
-  name_synced_ = true;
   return {};
 }
 

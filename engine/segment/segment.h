@@ -112,8 +112,6 @@ class Segment {
                                     Offset begin);
   // It is not part of its log any more, and its file may be removed.
   void Retire() EXCLUDES(mutex_, sync_mutex_);
-  // Its directory was fsynced after the file was created, so Sync need not do that.
-  void NoteNameSynced() EXCLUDES(mutex_);
   // Has the kernel begin to write, and does not wait.
   void BeginSync() EXCLUDES(mutex_);
   // The same in whole units, so that the page which the next append needs is not locked. It waits
@@ -285,6 +283,7 @@ class Segment {
   mutable std::atomic<bool> was_refused_ = false;  // by CheckCanBeIngested
   const std::uint32_t family_id_;
   const Offset begin_;
+  std::uint64_t name_number_ = SegmentDirectory::kFoundName;  // set before others have it
   const TimePoint made_at_ = Clock::System().Now();
   std::atomic<bool> closed_ = false;
   mutable std::atomic<bool> is_index_discarded_ = false;
@@ -322,7 +321,6 @@ class Segment {
   std::uint64_t indexed_ GUARDED_BY(mutex_) = 0;
   Offset recovered_facts_end_ GUARDED_BY(mutex_) = begin_;
   bool is_retired_ GUARDED_BY(mutex_) = false;
-  bool name_synced_ GUARDED_BY(mutex_) = false;
   std::optional<Error> sync_failure_ GUARDED_BY(mutex_);
   mutable std::shared_ptr<const FileMapping> mapping_ GUARDED_BY(mutex_);
   mutable bool has_lost_pages_ GUARDED_BY(mutex_) = false;

@@ -301,8 +301,13 @@ int SegmentDirectory::room_for_files() const {
 }
 
 Status SegmentDirectory::SyncNames() {
-  return FromRocks(names_->FsyncWithDirOptions(rocksdb::IOOptions(), nullptr, {}),
-                   "sync " + path_.string());
+  const std::uint64_t covered = last_name_;
+  GNEISS_RETURN_IF_ERROR(FromRocks(names_->FsyncWithDirOptions(rocksdb::IOOptions(), nullptr, {}),
+                                   "sync " + path_.string()));
+  for (std::uint64_t known = synced_name_; known < covered;) {
+    if (synced_name_.compare_exchange_weak(known, covered)) break;
+  }
+  return {};
 }
 
 }  // namespace gneiss::engine

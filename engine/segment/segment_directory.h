@@ -65,6 +65,12 @@ class SegmentDirectory {
   Result<std::filesystem::path> LinkForRocks(const SegmentFile& file);
   // Fsyncs the names. Without it a power cut may take a file that was fsynced.
   Status SyncNames();
+  // The same, unless that was done after the file with this number was created.
+  Status SyncName(std::uint64_t number) { return IsNameSynced(number) ? Status() : SyncNames(); }
+  bool IsNameSynced(std::uint64_t number) const { return synced_name_ >= number; }
+  // For a file that has just been created, or that a start has found.
+  std::uint64_t NumberNewName() { return ++last_name_; }
+  static constexpr std::uint64_t kFoundName = 1;
 
   // A directory inside of this one for files that are to take the place of others, which TakeFrom
   // has them do. What an interrupted start has left there is gone. One at a time for each family.
@@ -140,6 +146,7 @@ class SegmentDirectory {
   std::unique_ptr<rocksdb::FSDirectory> names_;
   std::map<std::uint32_t, std::vector<SegmentFile>> left_;
   std::atomic<std::uint64_t> file_number_ = 0;
+  std::atomic<std::uint64_t> last_name_ = kFoundName, synced_name_ = 0;
   std::atomic<std::int64_t> unindexed_ = 0;
   std::atomic<std::int64_t> unindexed_max_ = INT64_MAX;
   std::atomic<std::int64_t> unshared_ = 0;

@@ -497,10 +497,7 @@ Status SegmentSealer::SyncAll(std::size_t threads) {
   }
   if (all.empty()) return {};
   GNEISS_RETURN_IF_ERROR(SyncNames());
-  for (const auto& segment : all) {
-    segment->NoteNameSynced();
-    segment->BeginSync();
-  }
+  std::ranges::for_each(all, &Segment::BeginSync);
   std::vector<Status> synced(all.size());
   threads = std::min(threads, static_cast<std::size_t>(directory_->room_for_files()));
   RunInParallel(all.size(), threads, [&](std::size_t i) { synced[i] = all[i]->Sync(); });
@@ -658,10 +655,7 @@ Status SegmentSealer::SealAll(const std::vector<Item>& items) {
       if (!is_expired) wanted.emplace_back(item.family.get(), segment.get());
     }
   }
-  if (wanted.size() > 1) {
-    GNEISS_RETURN_IF_ERROR(SyncNames());
-    for (const auto& [family, segment] : wanted) segment->NoteNameSynced();
-  }
+  if (wanted.size() > 1) GNEISS_RETURN_IF_ERROR(SyncNames());
   std::vector<Status> sealed(wanted.size());
   RunInParallel(wanted.size(), kSealThreads, [&](std::size_t i) {
     sealed[i] = Tell(wanted[i].second->Seal(wanted[i].first->name()));
