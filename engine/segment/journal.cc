@@ -32,6 +32,11 @@ bool FollowsFailure(const Journal::Request& request) {
 
 }  // namespace
 
+std::size_t SyncThreadsOf(std::size_t wanted) {
+  constexpr std::size_t kHeadroomPerThread = std::size_t{256} << 20;
+  return std::min(wanted, 2 + (ProcessMemory::Own().Headroom() / kHeadroomPerThread));
+}
+
 Journal::Journal(const std::filesystem::path& log_dir, std::shared_ptr<rocksdb::FileSystem> files,
                  std::function<bool()> is_low_on_space)
     : directory_(log_dir / kJournalDirectory),
@@ -48,11 +53,9 @@ Journal::~Journal() {
   std::filesystem::remove(directory_, not_empty);
 }
 
-// Concurrent fsyncs share flushes of the disk's cache. Stacks count against the memory limit.
+// Concurrent fsyncs share flushes of the disk's cache.
 Status Journal::RunSyncs(std::size_t tasks, const std::function<Status(std::size_t)>& task) {
-  constexpr std::size_t kHeadroomPerThread = std::size_t{256} << 20;
-  const std::size_t threads =
-      std::min(kSyncThreads, 2 + (ProcessMemory::Own().Headroom() / kHeadroomPerThread));
+  const std::size_t threads = SyncThreadsOf(kSyncThreads);
   std::vector<Status> results(tasks);
   RunInParallel(syncers_, tasks, threads, [&](std::size_t i) { results[i] = task(i); });
   Status worst;

@@ -18,6 +18,9 @@
 
 namespace gneiss::engine {
 
+// How many of `wanted` threads may fsync at once. Their stacks count against the memory limit.
+std::size_t SyncThreadsOf(std::size_t wanted);
+
 // Journal makes appends to many segments of a log directory durable with one write and one fsync.
 // It keeps them until a checkpoint has fsynced the segments
 // (docs/decisions/0058-segment-journal.md). Stores use it through SegmentJournal.

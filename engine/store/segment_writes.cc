@@ -12,7 +12,6 @@
 #include "engine/base/rocks_status.h"
 #include "engine/store/committer.h"
 #include "engine/store/last_append.h"
-#include "protocol/base/process_memory.h"
 
 namespace gneiss::engine {
 namespace {
@@ -25,15 +24,11 @@ constexpr std::size_t kSyncedSteadyFactor = 4;
 constexpr std::size_t kSyncedBusyFactor = 8;
 // A longer list of batches is not kept for the next group.
 constexpr std::size_t kSpareBatchesMax = 8;
+// The fsyncs of several groups keep the disk busy.
+constexpr std::size_t kSyncers = 4;
 
 bool IsOfPartition(const format::StateFact& fact) {
   return fact.key.front() == static_cast<char>(format::KeySpace::kPartition);
-}
-
-// The fsyncs of several groups keep the disk busy. Stacks count against the memory limit.
-std::size_t SyncerCount() {
-  constexpr std::size_t kSyncersMax = 4, kHeadroomPerSyncer = std::size_t{256} << 20;
-  return std::min(kSyncersMax, 1 + (ProcessMemory::Own().Headroom() / kHeadroomPerSyncer));
 }
 
 void AddUnsynced(const SegmentList& list, SegmentList::Segments& unsynced) {
@@ -47,7 +42,7 @@ SegmentWrites::SegmentWrites(Options options)
     : options_(std::move(options)),
       busy_limit_(options_.busy_bytes),
       syncers_("segment-sync",
-               {.threads_max = SyncerCount(), .idle_max = std::chrono::seconds(10)}) {}
+               {.threads_max = SyncThreadsOf(kSyncers), .idle_max = std::chrono::seconds(10)}) {}
 
 SegmentWrites::Share& SegmentWrites::ShareOf(const std::shared_ptr<Family>& family) {
   SegmentList& list = family->segments();
