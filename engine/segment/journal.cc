@@ -166,7 +166,8 @@ Journal::File* Journal::OpenFile() {
 
 void Journal::CloseFile() {
   const MutexLock lock(mutex_);
-  if (!files_.empty()) files_.back().is_open = false;
+  if (!files_.empty() && std::exchange(files_.back().is_open, false))
+    files_.back().open_time = Clock::System().Now() - files_.back().created_at;
   checkpointer_.Wake();
 }
 
@@ -210,20 +211,29 @@ bool Journal::HasRecords(int store, const std::optional<SegmentFile>& name) cons
 }
 
 Status Journal::Checkpoint() {
+  ++awaited_checkpoints_;  // before CloseFile wakes the checkpointer
   {
     const MutexLock writing(write_mutex_);
     CloseFile();
   }
-  ++awaited_checkpoints_;
   const Status done = CheckpointClosedFiles(false);
   --awaited_checkpoints_;
   return done ? DeleteSpares(TimePoint::max()) : done;
 }
 
 // A checkpoint gives back the disk space of the journal, and the memory of the tails.
+bool Journal::NeedsRoom() const {
+  return is_low_on_space_() ||
+         (ProcessMemory::Own().IsShort() && SegmentTail::BytesOfProcess() > kTailBytesMax);
+}
+
+bool Journal::IsHurried() const {
+  const MutexLock lock(mutex_);
+  return awaited_checkpoints_ > 0 || files_.size() > 2;
+}
+
 bool Journal::IsFileDue() {
-  const bool needs_room = is_low_on_space_() || (ProcessMemory::Own().IsShort() &&
-                                                 SegmentTail::BytesOfProcess() > kTailBytesMax);
+  const bool needs_room = NeedsRoom();
   const MutexLock lock(mutex_);
   return !files_.empty() && files_.back().is_open &&
          (needs_room || Clock::System().Now() - files_.back().created_at > kJournalAgeMax);
@@ -267,18 +277,19 @@ Status Journal::CheckpointClosedFiles(bool is_background) {
   return {};
 }
 
-// One segment at a time while nobody waits, because the journal's own fsyncs queue behind them.
+// The journal's own fsyncs queue behind those of segments. So while nobody waits, these are spread
+// over most of the time that the next file will take to fill.
 // A store that has failed or left must not hold up the others: it gets a copy of its records.
 Status Journal::SyncEntries(File& file, bool is_background) {
   constexpr std::size_t kHurriedAtOnce = 64;
   std::vector<Status> synced(file.entries.size());
+  const TimePoint began = Clock::System().Now();
+  const auto spread = std::min<std::chrono::nanoseconds>(file.open_time, kJournalAgeMax) * 3 / 4;
   for (std::size_t first = 0, count = 0; first < synced.size(); first += count) {
+    if (is_background && !IsHurried() && !NeedsRoom())
+      checkpointer_.Wait(began + spread * static_cast<std::int64_t>(first) / std::ssize(synced));
     if (is_background && checkpointer_.is_stopping()) return Fail(Errc::kShuttingDown, "stopped");
-    {
-      const MutexLock lock(mutex_);
-      const bool hurries = awaited_checkpoints_ > 0 || files_.size() > 2;
-      count = std::min(hurries ? kHurriedAtOnce : 1, synced.size() - first);
-    }
+    count = std::min(IsHurried() ? kHurriedAtOnce : 1, synced.size() - first);
     std::ignore = RunSyncs(count, [&](std::size_t i) {
       return synced[first + i] = WithSegment(file.entries[first + i], &Segment::Sync);
     });

@@ -76,6 +76,7 @@ class Journal {
     std::unique_ptr<JournalFile> file;
     std::uint64_t number = 0;
     TimePoint created_at;
+    std::chrono::nanoseconds open_time{};
     std::vector<Entry> entries{};  // one for each segment
     bool is_open = true;
     bool has_failed = false;
@@ -96,6 +97,8 @@ class Journal {
   static Status WithSegment(const Entry& entry, Status (Segment::*action)());
 
   void RunCheckpoints() EXCLUDES(write_mutex_, mutex_, checkpoint_mutex_);
+  bool NeedsRoom() const;
+  bool IsHurried() const EXCLUDES(mutex_);
   bool IsFileDue() EXCLUDES(mutex_);
   Status CheckpointClosedFiles(bool is_background) EXCLUDES(mutex_, checkpoint_mutex_);
   Status SyncEntries(File& file, bool is_background) EXCLUDES(mutex_);

@@ -33,6 +33,10 @@ class SharedJournalTest : public testing::JournalFixture {
           engine_->OpenPartition({"wide", PartitionId(i)}, wide_id_, config_).value_or(nullptr));
     }
   }
+  // One more store. From then on each write closes the journal's file.
+  std::unique_ptr<SegmentJournal> OpenWithTinyFiles() {
+    return SegmentJournal::Open({.store = dir_ / "store-09", .file_system = file_system_}).value();
+  }
   void Crash() {
     disk().CutPower();
     logs_.clear();
@@ -108,6 +112,19 @@ TEST_F(SharedJournalTest, AStoreThatIsClosedBesideOpenOnesGetsItsRecords) {
   ExpectAllStored();
 }
 
+TEST_F(SharedJournalTest, ACheckpointIsSpreadOverTheTimeInWhichItsFileWasWritten) {
+  constexpr std::chrono::milliseconds kOpenTime{200};
+  WriteToAll(2);
+  const std::filesystem::path first = Journals().at(0);
+  for (const TimePoint end = Clock::System().Now() + kOpenTime; Clock::System().Now() < end;)
+    WriteToAll(1);
+  const auto other = OpenWithTinyFiles();
+  const TimePoint closed = Clock::System().Now();
+  EXPECT_TRUE(Start(0).get());
+  EXPECT_TRUE(testing::ComesTrue([&] { return !std::filesystem::exists(first); }));
+  EXPECT_GT(Clock::System().Now() - closed, kOpenTime / 2);
+}
+
 TEST_F(SharedJournalTest, ACheckpointHurriesOnceSomebodyWaitsForIt) {
   WriteToAll(2);
   const auto held = std::make_shared<testing::DiskScheduler>();
@@ -117,9 +134,7 @@ TEST_F(SharedJournalTest, ACheckpointHurriesOnceSomebodyWaitsForIt) {
     ++*begun;
     held->Await("a segment");
   });
-  // It makes the journal's files so small that the next write closes one.
-  const auto other =
-      SegmentJournal::Open({.store = dir_ / "store-09", .file_system = file_system_}).value();
+  const auto other = OpenWithTinyFiles();
   EXPECT_TRUE(Start(0).get());
   EXPECT_TRUE(testing::ComesTrue([&] { return *begun == 1; }));
   auto awaited = std::async(std::launch::async, [&] { return other->Checkpoint(); });
