@@ -148,7 +148,7 @@ void Segment::EncodeBlocks(std::span<const Batch> batches, Write write) {
 
 rocksdb::IOStatus Segment::Append(std::span<const Batch> batches) {
   const MutexLock writing(write_mutex_);
-  if (const Status older = WriteTailLocked(); !older) return ToRocks(older.error());
+  if (const auto older = WriteTailLocked(); !older) return ToRocks(older.error());
   rocksdb::IOStatus status;
   const auto write = [&](std::string_view text) REQUIRES(write_mutex_) {
     if (status.ok() && !text.empty()) status = AppendToFile(text, written_);
@@ -210,22 +210,28 @@ Segment::TailAppend Segment::AppendToTail(std::span<const Batch> batches,
 
 Status Segment::WriteTail() {
   const MutexLock writing(write_mutex_);
-  return WriteTailLocked();
-}
-
-Status Segment::WriteTailBehind() {
-  GNEISS_RETURN_IF_ERROR(WriteTail());
-  StartWriteback();
+  GNEISS_RETURN_IF_ERROR(WriteTailLocked());
   return {};
 }
 
-Status Segment::WriteTailLocked() {
+Status Segment::WriteTailBehind() {
+  constexpr std::uint64_t kPageBytes = 4096;
+  SegmentDirectory::WritableFile file;
+  {
+    const MutexLock writing(write_mutex_);
+    GNEISS_ASSIGN_OR_RETURN(file, WriteTailLocked());
+  }
+  StartWritebackOf(file, kPageBytes);
+  return {};
+}
+
+Result<SegmentDirectory::WritableFile> Segment::WriteTailLocked() {
   std::shared_ptr<SegmentTail> tail;
   std::uint64_t begin = 0, end = 0;
   {
     const MutexLock lock(mutex_);
     is_tail_full_ = false;
-    if (tail_ == nullptr || is_retired_) return {};  // its file may be gone
+    if (tail_ == nullptr || is_retired_) return nullptr;  // its file may be gone
     if (sync_failure_) return std::unexpected(*sync_failure_);
     tail = tail_;
     begin = in_file_;
@@ -233,15 +239,15 @@ Status Segment::WriteTailLocked() {
   }
   if (const rocksdb::IOStatus written = AppendToFile(AsText(tail->Slice(begin, end - begin)), end);
       !written.ok()) {
-    if (const Status cut = CutFile(begin); !cut) return FailForGood(cut.error());
-    return FromRocks(written, "write the segment " + name().Name());
+    if (const Status cut = CutFile(begin); !cut)
+      return std::unexpected(FailForGood(cut.error()).error());
+    return std::unexpected(FromRocks(written, "write the segment " + name().Name()).error());
   }
-  SegmentDirectory::WritableFile closing;  // after the mutex is released
   const MutexLock lock(mutex_);
   in_file_ = end;
   if (in_file_ == contents_.end) tail_.reset();
-  if (is_journaled_ && directory_->crowded() && Map()) closing.swap(writable_);  // as in Rest
-  return {};
+  const bool rests = is_journaled_ && directory_->crowded() && Map();  // as in Rest
+  return rests ? std::exchange(writable_, nullptr) : writable_;
 }
 
 void Segment::Publish(std::vector<format::StateFact> facts) {
@@ -319,13 +325,20 @@ void Segment::BeginSync() {
 
 void Segment::StartWriteback() {
   SegmentDirectory::WritableFile file;
+  {
+    const MutexLock lock(mutex_);
+    file = writable_;
+  }
+  StartWritebackOf(file, kWritebackBytes);
+}
+
+void Segment::StartWritebackOf(const SegmentDirectory::WritableFile& file, std::uint64_t unit) {
   std::uint64_t begin = 0, end = 0;
   {
     const MutexLock lock(mutex_);
     begin = std::max(synced_, written_back_);
-    end = in_file_ - (in_file_ % kWritebackBytes);
-    if (writable_ == nullptr || end <= begin) return;
-    file = writable_;
+    end = in_file_ - (in_file_ % unit);
+    if (file == nullptr || end <= begin) return;
     written_back_ = end;
   }
   file->RangeSync(begin, end - begin, rocksdb::IOOptions(), nullptr).PermitUncheckedError();

@@ -92,7 +92,8 @@ class Segment {
       EXCLUDES(mutex_);
   // After a failure the tail stays. Threads: any.
   Status WriteTail() EXCLUDES(mutex_, write_mutex_);
-  // The same, and the disk gets it in time for the checkpoint.
+  // The same, and the disk gets its whole pages at once. Dirty pages would add up, and then delay
+  // the journal when somebody syncs the file system.
   Status WriteTailBehind() EXCLUDES(mutex_, write_mutex_);
   // Whether this is its first record in that file. Threads: the journal's writer.
   bool EnterJournalFile(std::uint64_t number) {
@@ -266,7 +267,10 @@ class Segment {
   static std::uint32_t CrcWith(const Batch& batch, std::uint32_t crc);
   Result<SegmentDirectory::WritableFile> Writable() EXCLUDES(mutex_);
   rocksdb::IOStatus AppendToFile(std::string_view text, std::uint64_t end) REQUIRES(write_mutex_);
-  Status WriteTailLocked() REQUIRES(write_mutex_) EXCLUDES(mutex_);
+  // Returns the file that it has written to, or null.
+  Result<SegmentDirectory::WritableFile> WriteTailLocked() REQUIRES(write_mutex_) EXCLUDES(mutex_);
+  void StartWritebackOf(const SegmentDirectory::WritableFile& file, std::uint64_t unit)
+      EXCLUDES(mutex_);
   Status CutFile(std::uint64_t end) REQUIRES(write_mutex_) EXCLUDES(mutex_);
   template <class Write>
   void EncodeBlocks(std::span<const Batch> batches, Write write);

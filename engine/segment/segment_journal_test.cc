@@ -73,6 +73,15 @@ TEST_F(SegmentJournalTest, WithoutMemoryForTailsABatchIsInItsFileWhenItIsAcknowl
   EXPECT_EQ(Journals().size(), 1U);
 }
 
+TEST_F(SegmentJournalTest, TheDiskGetsAFullTailBeforeTheCheckpoint) {
+  Write(1);
+  store().SetBudget({.tail_memory = 20'000});
+  const std::uint64_t before = disk().segment_writeback_bytes();
+  Write(30);
+  EXPECT_TRUE(
+      testing::ComesTrue([&] { return disk().segment_writeback_bytes() > before + 15'000; }));
+}
+
 TEST_F(SegmentJournalTest, ALargeBatchIsWrittenOnceAndBehindTheTail) {
   Write(3);
   Append({written_.emplace_back(200'000, 'L')});
