@@ -32,7 +32,6 @@ from combined_nodes import CombinedNodes
 
 TOPIC, IDLE_TOPIC, WARM_UP_TOPIC = "steady", "idle", "warm-up"
 RECORD_BYTES = 1000
-BATCHES_PER_REQUEST = 25
 REPLICAS = 3
 SEGMENT_BYTES_MIN = 1 << 20  # Kafka's
 
@@ -72,7 +71,7 @@ class Meter:
 
 
 def raw_load(flags: argparse.Namespace, broker: Broker, **more: object) -> Figures:
-    batches = min(BATCHES_PER_REQUEST, max(1, flags.partitions // 4))
+    batches = min(flags.batches, max(1, flags.partitions // 4))
     load = {
         "workload": "steady",
         "topic": TOPIC,
@@ -190,6 +189,7 @@ def main() -> None:
     parser.add_argument("--seconds", type=int, default=900)
     parser.add_argument("--warm_up_seconds", type=int, default=60)
     parser.add_argument("--producers", type=int, default=4, help="on one broker")
+    parser.add_argument("--batches", type=int, default=25, help="on one broker: in each request")
     parser.add_argument("--skew", type=float, default=1, help="on one broker: as in raw_load")
     parser.add_argument("--retention_seconds", type=int, default=600, help="the load that is kept")
     parser.add_argument("--idle_partitions", type=int, default=0, help="replicated: also consumed")
