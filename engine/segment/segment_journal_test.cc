@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <gtest/gtest.h>
 #include <fstream>
+#include <future>
 
 #include "engine/api/device_scan.h"
 #include "engine/repair/repair.h"
+#include "engine/segment/segment_journal.h"
 #include "engine/snapshot/directory_copy.h"
 #include "engine/testing/comes_true.h"
 #include "engine/testing/damage.h"
@@ -176,6 +178,24 @@ TEST_F(SegmentJournalTest, IfItCannotBeWrittenTheSegmentsAreSynced) {
     LosePower();
     EXPECT_EQ(ReadAll(), written_);
   }
+}
+
+// A replay would find a hole where the failed one belongs.
+TEST_F(SegmentJournalTest, ARequestBehindAFailedOneIsSyncedInItsSegment) {
+  Write(2);
+  const auto segment = Partition()->segments().segments()->back();
+  const auto journal = SegmentJournal::Open({.store = dir_ / "store-09",
+                                             .file_system = file_system_,
+                                             .file_bytes = std::size_t{1} << 20})
+                           .value();
+  journal->NoteFailed({segment});
+  std::promise<Status> promise;
+  std::future<Status> done = promise.get_future();
+  journal->Submit({{segment, {}}}, [kept = std::move(promise)](const Status& ended) mutable {
+    kept.set_value(ended);
+  });
+  EXPECT_TRUE(done.get());
+  EXPECT_TRUE(segment->is_synced());
 }
 
 TEST_F(SegmentJournalTest, AFailedCheckpointFailsTheStoreAndKeepsTheJournal) {

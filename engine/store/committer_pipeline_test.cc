@@ -92,10 +92,11 @@ TEST_F(CommitterPipelineTest, ANewSegmentDoesNotOvertakeTheTailOfAFullOne) {
   const auto held = HoldNextSync();
   Answer last = Start("fills the segment");
   held->has_begun.acquire();
-  const auto full = Partition()->segments().segments()->back();
+  const auto held_segment = HoldNextSync(On::kSegments);
   Answer first = StartAppend(testing::BatchOf({"begins the next"}));
-  EXPECT_TRUE(testing::ComesTrue([&] { return Segments() == 2; }));
-  EXPECT_TRUE(full->is_synced());
+  held_segment->has_begun.acquire();
+  EXPECT_EQ(testing::FilesWith(SegmentsDir(), ".open").size(), 1U);
+  held_segment->may_end.release();
   held->may_end.release();
   EXPECT_TRUE(last.get() && first.get());
 }
@@ -231,24 +232,6 @@ TEST_F(CommitterPipelineTest, LateFactsThatAreStoredDoNotFailWithAnEarlierGroup)
   EXPECT_FALSE(second.get());
   EXPECT_TRUE(is_stored.get());
   Abandon();
-}
-
-TEST_F(CommitterPipelineTest, ABatchIsNotJournaledBehindOneThatAFullDiskRefused) {
-  Write(1);
-  const auto held = HoldNextSync();
-  disk().FailSyncs(On::kJournal, rocksdb::IOStatus::NoSpace());
-  disk().FailWrites(On::kSegments, rocksdb::IOStatus::NoSpace());
-  Answer refused = Start("refused");
-  held->has_begun.acquire();
-  Answer behind = Start("behind");
-  held->may_end.release();
-  EXPECT_FALSE(refused.get() || behind.get());
-  EXPECT_EQ(held->syncs, 1);
-  disk().FailSyncs(On::kJournal, rocksdb::IOStatus::OK());
-  CutPower();
-  disk().FailWrites(On::kSegments, rocksdb::IOStatus::OK());
-  Open();
-  EXPECT_GE(ReadAll().size(), 2U);
 }
 
 TEST_F(CommitterPipelineTest, AFailureFailsTheLaterGroupsAndWhatIsServedAfterwardsIsDurable) {
