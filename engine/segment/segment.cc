@@ -86,11 +86,13 @@ Result<SegmentDirectory::WritableFile> Segment::Writable() {
 }
 
 // Disk blocks are allocated ahead of the data, in steps that double up to a limit: the kernel then
-// copies into large pages, for a fifth of the CPU time.
+// copies into large pages, for a fifth of the CPU time. They include room for the next tail, which
+// a checkpoint or a start has to write even if the disk is full.
 rocksdb::IOStatus Segment::AppendToFile(std::string_view text, std::uint64_t end) {
   const Result<SegmentDirectory::WritableFile> open = Writable();
   if (!open) return ToRocks(open.error());
   const SegmentDirectory::WritableFile& file = *open;
+  end += directory_->TailBytesMax();
   if (end > allocated_) {
     const std::uint64_t least =
         allocates_sparingly_ || directory_->crowded() ? kAllocatedMinOfThousands : kAllocatedMin;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <gtest/gtest.h>
+#include <sys/stat.h>
 #include <fstream>
 #include <future>
 
@@ -82,6 +83,16 @@ TEST_F(SegmentJournalTest, TheDiskGetsAFullTailBeforeTheCheckpoint) {
   Write(30);
   EXPECT_TRUE(
       testing::ComesTrue([&] { return disk().segment_writeback_bytes() > before + 15'000; }));
+}
+
+TEST_F(SegmentJournalTest, ASegmentHasDiskSpaceForItsNextTail) {
+  for (int i = 0; i < 8; ++i) {
+    Append({std::string(100'000, 'v')});
+    ASSERT_TRUE(Partition()->segments().segments()->back()->WriteTail());
+    struct stat file{};
+    ASSERT_EQ(::stat(SegmentPath().c_str(), &file), 0);
+    EXPECT_GE(file.st_blocks * 512, InFile() + kTailBytesMax);
+  }
 }
 
 TEST_F(SegmentJournalTest, ALargeBatchIsWrittenOnceAndBehindTheTail) {

@@ -45,8 +45,8 @@ namespace {
 constexpr std::size_t kMemtableBytesPerPartition = std::size_t{20} << 10;
 // What a memtable takes as soon as there is one record in it.
 constexpr std::size_t kMemtableBytesLeast = std::size_t{8} << 10;
-// No more than the reserve file, for a start on a full disk has to write the tails.
-constexpr std::size_t kTailMemoryMax = std::size_t{64} << 20;
+// Thousands of slow partitions then write their tails only at checkpoints.
+constexpr std::size_t kTailMemoryMax = std::size_t{256} << 20;
 // A tenth of what a disk can do, all stores together.
 constexpr std::size_t kFlushedPerSecond = 100;
 constexpr std::chrono::seconds kFlushIntervalMax{100};
