@@ -86,13 +86,11 @@ Result<SegmentDirectory::WritableFile> Segment::Writable() {
 }
 
 // Disk blocks are allocated ahead of the data, in steps that double up to a limit: the kernel then
-// copies into large pages, for a fifth of the CPU time. They include room for the next tail, which
-// a checkpoint or a start has to write even if the disk is full.
+// copies into large pages, for a fifth of the CPU time.
 rocksdb::IOStatus Segment::AppendToFile(std::string_view text, std::uint64_t end) {
   const Result<SegmentDirectory::WritableFile> open = Writable();
   if (!open) return ToRocks(open.error());
   const SegmentDirectory::WritableFile& file = *open;
-  end += directory_->TailBytesMax();
   if (end > allocated_) {
     const std::uint64_t least =
         allocates_sparingly_ || directory_->crowded() ? kAllocatedMinOfThousands : kAllocatedMin;
@@ -148,12 +146,12 @@ void Segment::EncodeBlocks(std::span<const Batch> batches, Write write) {
   }
 }
 
-rocksdb::IOStatus Segment::Append(std::span<const Batch> batches) {
+rocksdb::IOStatus Segment::Append(std::span<const Batch> batches, std::size_t room_behind) {
   const MutexLock writing(write_mutex_);
   if (const auto older = WriteTailLocked(); !older) return ToRocks(older.error());
   rocksdb::IOStatus status;
   const auto write = [&](std::string_view text) REQUIRES(write_mutex_) {
-    if (status.ok() && !text.empty()) status = AppendToFile(text, written_);
+    if (status.ok() && !text.empty()) status = AppendToFile(text, written_ + room_behind);
   };
   // The analysis cannot tell that EncodeBlocks calls it under the mutex.
   EncodeBlocks(batches, [&](std::string_view piece) NO_THREAD_SAFETY_ANALYSIS {
@@ -239,7 +237,8 @@ Result<SegmentDirectory::WritableFile> Segment::WriteTailLocked() {
     begin = in_file_;
     end = contents_.end;
   }
-  if (const rocksdb::IOStatus written = AppendToFile(AsText(tail->Slice(begin, end - begin)), end);
+  if (const rocksdb::IOStatus written =
+          AppendToFile(AsText(tail->Slice(begin, end - begin)), end + directory_->TailBytesMax());
       !written.ok()) {
     if (const Status cut = CutFile(begin); !cut)
       return std::unexpected(FailForGood(cut.error()).error());

@@ -75,7 +75,9 @@ class Segment {
   // It may stay small for long, so little disk space is allocated ahead.
   void AllocateSparingly() { allocates_sparingly_ = true; }
   // In the file when it returns, with the kernel: a killed process loses nothing of it.
-  rocksdb::IOStatus Append(std::span<const Batch> batches) EXCLUDES(mutex_, write_mutex_);
+  // It allocates `room_behind` more, for a tail.
+  rocksdb::IOStatus Append(std::span<const Batch> batches, std::size_t room_behind = 0)
+      EXCLUDES(mutex_, write_mutex_);
   // `facts`: what the appended batches have changed.
   void Publish(std::vector<format::StateFact> facts = {}) EXCLUDES(mutex_);
   Status Undo() EXCLUDES(mutex_, write_mutex_);
@@ -90,7 +92,8 @@ class Segment {
   // Appends and publishes, without a system call. REQUIRES: the segment is not empty.
   TailAppend AppendToTail(std::span<const Batch> batches, std::vector<format::StateFact> facts)
       EXCLUDES(mutex_);
-  // After a failure the tail stays. Threads: any.
+  // It allocates room for the next tail, which a checkpoint or a start has to write even if the
+  // disk is full. After a failure the tail stays. Threads: any.
   Status WriteTail() EXCLUDES(mutex_, write_mutex_);
   // The same, and the disk gets its whole pages at once. Dirty pages would add up, and then delay
   // the journal when somebody syncs the file system.

@@ -78,7 +78,7 @@ TEST_F(SegmentJournalTest, WithoutMemoryForTailsABatchIsInItsFileWhenItIsAcknowl
 
 TEST_F(SegmentJournalTest, TheDiskGetsAFullTailBeforeTheCheckpoint) {
   Write(1);
-  store().SetBudget({.tail_memory = 20'000});
+  store().SetBudget({.tail_memory = 20'000, .all_tail_memory = 1'000'000});
   const std::uint64_t before = disk().segment_writeback_bytes();
   Write(30);
   EXPECT_TRUE(

@@ -200,7 +200,8 @@ rocksdb::Status SegmentWrites::Write() {
     share.is_journaled = suits_journal && MayJournal(list);
     if (share.is_journaled) continue;
     list.SetDurable(false);
-    if (rocksdb::IOStatus written = list.open()->Append(share.batches); !written.ok())
+    const std::size_t for_tail = suits_journal ? options_.directory->TailBytesMax() : 0;
+    if (rocksdb::IOStatus written = list.open()->Append(share.batches, for_tail); !written.ok())
       return written;
   }
   GNEISS_FAULT_POINT("segment.before_log");
