@@ -28,6 +28,16 @@ class SegmentJournalTest : public testing::JournalFixture {
     ASSERT_TRUE(testing::ComesTrue([this] { return !Partition()->segments().kept_back(); }));
     written_.clear();
   }
+  // The partition has to be offline until the loss is accepted.
+  void LoseOneOfFourRecords(std::size_t damaged) {
+    for (const char filler : {'a', 'b', 'c', 'd'}) Write(1, filler);
+    CutPower();
+    testing::FlipText(JournalDir(), kJournalExtension, written_[damaged]);
+    OpenEngine();
+    EXPECT_FALSE(engine_->OpenPartition(tp_, topic_id_, config_));
+    engine_options_.skips_lost_records = true;
+    Reopen();
+  }
   static void Overwrite(const std::filesystem::path& file, const std::string& text) {
     std::ofstream(file, std::ios::binary) << text;
   }
@@ -268,24 +278,12 @@ TEST_F(SegmentJournalTest, DamageToItLosesNothingThatTheSegmentsHave) {
 }
 
 TEST_F(SegmentJournalTest, DamageAndAPowerCutTakeThePartitionOfflineAndSpareTheLaterRecords) {
-  for (const char filler : {'a', 'b', 'c', 'd'}) Write(1, filler);
-  CutPower();
-  testing::FlipText(JournalDir(), kJournalExtension, written_[2]);
-  OpenEngine();
-  EXPECT_FALSE(engine_->OpenPartition(tp_, topic_id_, config_));
-  engine_options_.skips_lost_records = true;
-  Reopen();
+  LoseOneOfFourRecords(2);
   EXPECT_EQ(ReadAll(), (Values{written_[0], written_[1], written_[3]}));
 }
 
 TEST_F(SegmentJournalTest, DamageToTheFirstRecordOfATailSparesTheLaterOnesToo) {
-  for (const char filler : {'a', 'b', 'c', 'd'}) Write(1, filler);
-  CutPower();
-  testing::FlipText(JournalDir(), kJournalExtension, written_[1]);
-  OpenEngine();
-  EXPECT_FALSE(engine_->OpenPartition(tp_, topic_id_, config_));
-  engine_options_.skips_lost_records = true;
-  Reopen();
+  LoseOneOfFourRecords(1);
   EXPECT_EQ(ReadAll(), (Values{written_[0], written_[2], written_[3]}));
 }
 
