@@ -68,7 +68,7 @@ class SegmentDirectory {
   // The same, unless that was done after the file with this number was created.
   Status SyncName(std::uint64_t number) { return IsNameSynced(number) ? Status() : SyncNames(); }
   bool IsNameSynced(std::uint64_t number) const { return synced_name_ >= number; }
-  // For a file that has just been created, or that a start has found.
+  // For a file that has just been created. All that a start has found share kFoundName.
   std::uint64_t NumberNewName() { return ++last_name_; }
   static constexpr std::uint64_t kFoundName = 1;
 
