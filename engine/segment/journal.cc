@@ -123,8 +123,10 @@ bool Journal::Write(const std::vector<Request>& requests) {
   for (const Request& request : requests) {
     const MutexLock lock(mutex_);
     for (const auto& [segment, added] : request.appends) {
-      if (segment->EnterJournalFile(file->number))
+      if (segment->EnterJournalFile(file->number)) {
         file->entries.push_back({request.member, segment->name(), segment});
+        file->names[request.member->store].insert(segment->name());
+      }
       records_.push_back({request.member->store, segment->name(), added.position,
                           added.previous_checksum, added.blocks.text()});
     }
@@ -142,7 +144,7 @@ Journal::File* Journal::OpenFile() {
   std::optional<JournalFile::Spare> spare;
   {
     const MutexLock lock(mutex_);
-    if (!files_.empty() && files_.back().is_open) return &files_.back();
+    if (!files_.empty() && files_.back().is_open()) return &files_.back();
     if (files_.size() == kJournalFilesMax) return nullptr;
     if (!spares_.empty()) {
       spare = std::move(spares_.front().file);
@@ -166,7 +168,7 @@ Journal::File* Journal::OpenFile() {
 
 void Journal::CloseFile() {
   const MutexLock lock(mutex_);
-  if (!files_.empty() && std::exchange(files_.back().is_open, false))
+  if (!files_.empty() && files_.back().is_open())
     files_.back().open_time = Clock::System().Now() - files_.back().created_at;
   checkpointer_.Wake();
 }
@@ -202,12 +204,11 @@ Status Journal::WithSegment(const Entry& entry, Status (Segment::*action)()) {
 // ---- Checkpoints ----
 
 bool Journal::HasRecords(int store, const std::optional<SegmentFile>& name) const {
-  const auto matches = [&](const Entry& entry) {
-    return (!name || entry.name == *name) && entry.member->store == store;
-  };
   const MutexLock lock(mutex_);
-  return std::ranges::any_of(
-      files_, [&](const File& file) { return std::ranges::any_of(file.entries, matches); });
+  return std::ranges::any_of(files_, [&](const File& file) {
+    const auto names = file.names.find(store);
+    return names != file.names.end() && (!name || names->second.contains(*name));
+  });
 }
 
 Status Journal::Checkpoint() {
@@ -235,7 +236,7 @@ bool Journal::IsHurried() const {
 bool Journal::IsFileDue() {
   const bool needs_room = NeedsRoom();
   const MutexLock lock(mutex_);
-  return !files_.empty() && files_.back().is_open &&
+  return !files_.empty() && files_.back().is_open() &&
          (needs_room || Clock::System().Now() - files_.back().created_at > kJournalAgeMax);
 }
 
@@ -264,7 +265,7 @@ Status Journal::CheckpointClosedFiles(bool is_background) {
     File* file = nullptr;  // stays in place, and the writer leaves it alone once it is closed
     {
       const MutexLock lock(mutex_);
-      if (files_.empty() || files_.front().is_open) return {};
+      if (files_.empty() || files_.front().is_open()) return {};
       file = &files_.front();
     }
     file->has_failed |= !file->file->Close();
@@ -284,7 +285,7 @@ Status Journal::SyncEntries(File& file, bool is_background) {
   constexpr std::size_t kHurriedAtOnce = 64;
   std::vector<Status> synced(file.entries.size());
   const TimePoint began = Clock::System().Now();
-  const auto spread = std::min<std::chrono::nanoseconds>(file.open_time, kJournalAgeMax) * 3 / 4;
+  const auto spread = std::min<std::chrono::nanoseconds>(*file.open_time, kJournalAgeMax) * 3 / 4;
   for (std::size_t first = 0, count = 0; first < synced.size(); first += count) {
     if (is_background && !IsHurried() && !NeedsRoom())
       checkpointer_.Wait(began + spread * static_cast<std::int64_t>(first) / std::ssize(synced));

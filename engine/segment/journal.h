@@ -5,6 +5,7 @@
 #include <deque>
 #include <filesystem>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -76,12 +77,14 @@ class Journal {
     std::unique_ptr<JournalFile> file;
     std::uint64_t number = 0;
     TimePoint created_at;
-    std::chrono::nanoseconds open_time{};
-    std::vector<Entry> entries{};  // one for each segment
-    bool is_open = true;
+    std::optional<std::chrono::nanoseconds> open_time{};  // nothing: it is still open
+    std::vector<Entry> entries{};                         // one for each segment
+    std::map<int, std::set<SegmentFile>> names{};         // those of the entries, by store
     bool has_failed = false;
     bool is_covered = false;  // by a checkpoint, which has yet to remove it
     std::set<int> copied{};   // the stores that have got a store journal of it
+
+    bool is_open() const { return !open_time; }
   };
   struct Spare {
     JournalFile::Spare file;

@@ -81,19 +81,22 @@ class JournalReplay {
     return Write(*target, record.position, record.blocks);
   }
 
-  Status SyncSegments() {
+  Result<std::set<SegmentFile>> SyncSegments() {
     constexpr std::size_t kThreads = 8;
     GNEISS_RETURN_IF_ERROR(WriteAllBuffered());
+    std::set<SegmentFile> names;
     std::vector<std::filesystem::path> paths;
     for (const auto& [name, target] : std::exchange(targets_, {})) {
-      if (target.size > 0) paths.push_back(target.path);
+      if (target.size == 0) continue;
+      names.insert(name);
+      paths.push_back(target.path);
     }
     std::vector<Status> synced(paths.size());
     RunInParallel(paths.size(), kThreads, [&](std::size_t i) { synced[i] = Sync(paths[i]); });
     for (Status& status : synced) GNEISS_RETURN_IF_ERROR(std::move(status));
     LOG_IF(INFO, written_ > 0) << "restored segments from the journal path=" << directory_.string()
                                << " bytes=" << written_;
-    return {};
+    return names;
   }
 
  private:
@@ -157,6 +160,9 @@ class JournalReplay {
       if (target.mapping->lost()) return {};  // a bad sector, which Segment::Recover reports
       return FromSystem(error, "write " + target.path.string());
     }
+    // The fsyncs then find most of it on the disk.
+    ::sync_file_range(file.get(), static_cast<off_t>(position), std::ssize(text),
+                      SYNC_FILE_RANGE_WRITE);
     target.size = std::max(target.size, position + text.size());
     written_ += text.size();
     return {};
@@ -210,7 +216,8 @@ std::filesystem::path JournalDirectoryOf(const std::filesystem::path& store) {
 }  // namespace
 
 // Damage to the journal matters only where a segment lacks the same bytes.
-Status ReplayJournalFiles(const std::filesystem::path& log_dir, rocksdb::FileSystem& files) {
+Result<SyncedSegments> ReplayJournalFiles(const std::filesystem::path& log_dir,
+                                          rocksdb::FileSystem& files) {
   const std::filesystem::path directory = log_dir / kJournalDirectory;
   GNEISS_ASSIGN_OR_RETURN(const auto spares,
                           EmptyIfMissing(ListNumberedFiles(directory, kSpareJournalExtension)));
@@ -239,11 +246,16 @@ Status ReplayJournalFiles(const std::filesystem::path& log_dir, rocksdb::FileSys
     LOG(WARNING) << "the journal is damaged path=" << path.string() << " records=" << missing;
     KeepDamaged(directory, path, files);
   }
+  SyncedSegments synced;
   for (auto& [store, replay] : stores) {
-    if (replay && replay->SyncSegments()) continue;
+    if (auto names = replay ? replay->SyncSegments() : std::unexpected(replay.error())) {
+      synced.emplace(store, std::move(*names));
+      continue;
+    }
     for (const auto& path : journal) GNEISS_RETURN_IF_ERROR(WriteStoreJournal(files, path, store));
   }
-  return DeleteJournalFiles(journal, files);
+  GNEISS_RETURN_IF_ERROR(DeleteJournalFiles(journal, files));
+  return synced;
 }
 
 Status ReplayStoreJournals(const std::filesystem::path& store, rocksdb::FileSystem& files) {

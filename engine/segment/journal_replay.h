@@ -5,6 +5,7 @@
 
 #include <filesystem>
 #include <map>
+#include <set>
 #include <string>
 
 #include "engine/segment/segment_directory.h"
@@ -12,9 +13,12 @@
 
 namespace gneiss::engine {
 
+using SyncedSegments = std::map<int, std::set<SegmentFile>>;  // by the number of their store
+
 // Writes what the segments of a log directory lack from its journal, fsyncs them, and deletes the
 // journal. A store that fails gets a store journal instead. REQUIRES: none of the stores is open.
-Status ReplayJournalFiles(const std::filesystem::path& log_dir, rocksdb::FileSystem& files);
+Result<SyncedSegments> ReplayJournalFiles(const std::filesystem::path& log_dir,
+                                          rocksdb::FileSystem& files);
 // The same for the store journals of one store.
 Status ReplayStoreJournals(const std::filesystem::path& store, rocksdb::FileSystem& files);
 Status DeleteStoreJournals(const std::filesystem::path& store, rocksdb::FileSystem& files);

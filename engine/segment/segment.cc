@@ -357,26 +357,36 @@ bool Segment::is_synced() const {
          (synced_ == contents_.end && directory_->IsNameSynced(name_number_));
 }
 
+void Segment::NoteRecoveredIsSynced() {
+  const MutexLock lock(mutex_);
+  // A new segment may fill the gap of a damaged one, under its name.
+  if (name_number_ == SegmentDirectory::kFoundName) synced_ = in_file_;
+}
+
 Status Segment::Sync() {
   MutexLock one_at_a_time(sync_mutex_);
   GNEISS_RETURN_IF_ERROR(WriteTail());
   SegmentDirectory::WritableFile file;
   SegmentFile named;
   std::uint64_t end = 0;
+  bool has_unsynced = false;
   {
     MutexLock lock(mutex_);
     if (sync_failure_) return std::unexpected(*sync_failure_);
     if (file_.sealed || is_retired_) return {};
-    if (synced_ == in_file_ && directory_->IsNameSynced(name_number_)) return {};
+    has_unsynced = synced_ != in_file_;
     file = writable_;
     named = file_;
     end = in_file_;
   }
-  if (file == nullptr) {
-    GNEISS_ASSIGN_OR_RETURN(file, directory_->Reopen(named));
+  Status synced;
+  if (has_unsynced) {
+    if (file == nullptr) {
+      GNEISS_ASSIGN_OR_RETURN(file, directory_->Reopen(named));
+    }
+    synced =
+        FromRocks(file->Sync(rocksdb::IOOptions(), nullptr), "sync the segment " + named.Name());
   }
-  Status synced =
-      FromRocks(file->Sync(rocksdb::IOOptions(), nullptr), "sync the segment " + named.Name());
   if (synced) synced = directory_->SyncName(name_number_);
   if (!synced) return FailForGood(synced.error());
   MutexLock lock(mutex_);

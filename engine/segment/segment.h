@@ -106,6 +106,8 @@ class Segment {
   // Fsyncs what is published. After a failure nobody knows what is on disk, and it fails for ever.
   Status Sync() EXCLUDES(mutex_, sync_mutex_);
   bool is_synced() const EXCLUDES(mutex_);
+  // The file was fsynced before Recover read it.
+  void NoteRecoveredIsSynced() EXCLUDES(mutex_);
   // Errors: those of Sync. The index is only a shortcut, so a failure to write it is none.
   Status WriteIndex() EXCLUDES(mutex_, sync_mutex_);
   // After damage was found: the next start reads the whole file, and mends it.

@@ -26,9 +26,9 @@ struct StorePlace {
 }  // namespace
 
 struct SegmentJournal::Shared {
-  Status Replay(const StorePlace& place, rocksdb::FileSystem& files) const REQUIRES(mutex) {
+  Status Replay(const StorePlace& place, rocksdb::FileSystem& files) REQUIRES(mutex) {
     if (journal == nullptr) {
-      GNEISS_RETURN_IF_ERROR(ReplayJournalFiles(place.log_dir, files));
+      GNEISS_ASSIGN_OR_RETURN(replayed, ReplayJournalFiles(place.log_dir, files));
     } else if (journal->HasRecords(place.number)) {
       GNEISS_RETURN_IF_ERROR(journal->Checkpoint());
     }
@@ -41,6 +41,7 @@ struct SegmentJournal::Shared {
   Mutex mutex;  // held during the replay
   std::unique_ptr<Journal> journal GUARDED_BY(mutex);
   std::size_t stores GUARDED_BY(mutex) = 0;
+  SyncedSegments replayed GUARDED_BY(mutex);  // of stores that have not been opened since
 };
 
 // By path, because the engine, repairs and offline commands all open stores by themselves.
@@ -64,9 +65,11 @@ Result<std::unique_ptr<SegmentJournal>> SegmentJournal::Open(Options options) {
   }
   ++shared.stores;
   shared.journal->SetFileBytes(options.file_bytes * std::min(shared.stores, kSharesMax));
-  return std::unique_ptr<SegmentJournal>(new SegmentJournal(
+  std::unique_ptr<SegmentJournal> opened(new SegmentJournal(
       shared, *shared.journal,
       std::make_shared<Journal::Member>(place.number, std::move(options.on_failure))));
+  opened->replayed_.swap(shared.replayed[place.number]);
+  return opened;
 }
 
 SegmentJournal::~SegmentJournal() {
@@ -107,6 +110,7 @@ Status SegmentJournal::Replay(const std::filesystem::path& store) {
   const StorePlace place(store);
   Shared& shared = SharedOf(place.log_dir);
   const MutexLock lock(shared.mutex);
+  shared.replayed.erase(place.number);  // the caller may change the files
   return shared.Replay(place, *rocksdb::FileSystem::Default());
 }
 

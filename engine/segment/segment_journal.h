@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "engine/segment/journal.h"
@@ -29,6 +30,9 @@ class SegmentJournal {
   ~SegmentJournal();
   SegmentJournal(const SegmentJournal&) = delete;
   SegmentJournal& operator=(const SegmentJournal&) = delete;
+
+  // Whether the replay at this startup has fsynced the segment.
+  bool WasSyncedByReplay(const SegmentFile& file) const { return replayed_.contains(file); }
 
   bool is_usable() const { return member_->store >= 0 && !journal_->is_low_on_space(); }
   // REQUIRES: is_usable() was true, and all that the segments had before is durable or submitted.
@@ -58,6 +62,7 @@ class SegmentJournal {
   Shared& shared_;
   Journal* const journal_;
   const std::shared_ptr<Journal::Member> member_;
+  std::set<SegmentFile> replayed_;
 };
 
 }  // namespace gneiss::engine

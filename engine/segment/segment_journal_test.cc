@@ -143,6 +143,16 @@ TEST_F(SegmentJournalTest, AStartAfterAKillSyncsTheSegmentsBeforeItDeletesTheJou
   EXPECT_EQ(ReadAll(), written_);
 }
 
+TEST_F(SegmentJournalTest, AStartSyncsAJournaledSegmentOnce) {
+  Write(5);
+  Abandon();
+  const auto syncs = std::make_shared<std::atomic<int>>(0);
+  OpenEngine();
+  disk().BeforeSync(On::kSegments, [syncs] { ++*syncs; });
+  EXPECT_TRUE(engine_->OpenPartition(tp_, topic_id_, config_));
+  EXPECT_EQ(*syncs, 0);
+}
+
 TEST_F(SegmentJournalTest, ASyncedWriteCoversTheUnsyncedOnesBeforeIt) {
   Write(2);
   SetFlushMessages(3);

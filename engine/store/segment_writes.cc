@@ -163,8 +163,7 @@ Status SegmentWrites::SyncBeforeRolls() {
     if (list.open() == nullptr && (share.is_awaited || list.is_durable() || list.is_syncing()))
       AddUnsynced(list, unsynced);
   }
-  std::ranges::for_each(unsynced, &Segment::BeginSync);
-  return SyncAll(unsynced);
+  return SyncNow(unsynced);
 }
 
 // The file that the share goes to.
@@ -261,6 +260,11 @@ Status SegmentWrites::SyncAll(const SegmentList::Segments& segments) const {
                                     [&](std::size_t i) { return segments[i]->Sync(); });
 }
 
+Status SegmentWrites::SyncNow(const SegmentList::Segments& segments) const {
+  std::ranges::for_each(segments, &Segment::BeginSync);
+  return SyncAll(segments);
+}
+
 void SegmentWrites::BeginSync(const std::function<Synced()>& add_wait) {
   SegmentList::Segments unsynced = UnsyncedOf(awaited_);
   // The disk gets all of it while the syncers still wait for earlier groups.
@@ -300,9 +304,7 @@ rocksdb::Status SegmentWrites::SyncFailed() {
 }
 
 rocksdb::Status SegmentWrites::SyncDue() {
-  const SegmentList::Segments unsynced = UnsyncedOf(due_);
-  std::ranges::for_each(unsynced, &Segment::BeginSync);
-  const Status synced = SyncAll(unsynced);
+  const Status synced = SyncNow(UnsyncedOf(due_));
   if (synced || synced.error().code != Errc::kDiskFull) due_.clear();
   return synced ? rocksdb::IOStatus::OK() : ToRocks(synced.error());
 }

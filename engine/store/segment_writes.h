@@ -108,7 +108,8 @@ class SegmentWrites {
   rocksdb::Status Open(const Share& share);
   bool MayJournal(const SegmentList& list) const;
   static SegmentList::Segments UnsyncedOf(const std::vector<std::shared_ptr<Family>>& families);
-  Status SyncAll(const SegmentList::Segments& segments) const;
+  Status SyncAll(const SegmentList::Segments& segments) const;  // after their BeginSync
+  Status SyncNow(const SegmentList::Segments& segments) const;
 
   bool BecomesSteady(SegmentList& list, const Commit& commit, TimePoint now) const;
   bool IsBusy(SegmentList& list, const Commit& commit, TimePoint now);

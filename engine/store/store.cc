@@ -148,6 +148,11 @@ Result<std::shared_ptr<ProducerCache>> Store::RecoverSegments(const format::Part
   GNEISS_ASSIGN_OR_RETURN(
       auto producers, engine::RecoverSegments(segments_, *state_, ref, family,
                                               options_.clock->WallMs(), replication, set_aside));
+  if (const auto segments = family->segments().segments(); producers != nullptr && segments) {
+    for (const auto& segment : *segments) {
+      if (journal_->WasSyncedByReplay(segment->file())) segment->NoteRecoveredIsSynced();
+    }
+  }
   if (producers != nullptr) sealer_->AddRecovered(family);
   const MutexLock lock(mutex_);
   if (!segments_->Left(family->id()).empty()) recovered_.insert(family->id());
