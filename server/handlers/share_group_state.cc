@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/api/commit_burst.h"
 #include "server/base/error_mapping.h"
 #include "server/base/loops/await_callback.h"
 #include "server/coordinator/share/share_coordinator.h"
@@ -19,21 +20,22 @@ using ShareStateResults = std::vector<ShareStateResult>;
 // Each submitted partition has a copy of the group id, so a large request is submitted in parts.
 constexpr std::size_t kShareStatesAtOnceMax = 1000;
 
-asio::awaitable<ShareStateResults> SubmitShareStates(RequestContext& ctx, std::string group_id,
-                                                     std::vector<ShareStateRequest> requests) {
-  if (!AccessOf(ctx).MayCluster(AclOperation::kClusterAction)) {
-    constexpr ErrorCode kDenied = ErrorCode::kClusterAuthorizationFailed;
-    co_return ShareStateResults(requests.size(), {kDenied, UnauthorizedText(kDenied)});
-  }
+struct RequestOfGroup {
+  const std::string* group_id;
+  ShareStateRequest request;
+};
+
+asio::awaitable<ShareStateResults> SubmitShareStates(RequestContext& ctx,
+                                                     std::vector<RequestOfGroup> requests) {
   ShareStateResults results;
-  // As in Kafka, a request without a group gets an empty response.
-  while (!group_id.empty() && results.size() < requests.size()) {
+  while (results.size() < requests.size()) {
     std::vector<ShareStateRequest> part;
     const std::size_t end = std::min(requests.size(), results.size() + kShareStatesAtOnceMax);
     for (std::size_t i = results.size(); i < end; ++i) {
-      part.emplace_back(std::move(requests[i])).key.group_id = group_id;
+      part.emplace_back(std::move(requests[i].request)).key.group_id = *requests[i].group_id;
     }
     auto start = [&ctx, &part](auto done) {
+      const engine::CommitBurst burst;  // the shards share an fsync
       ctx.broker().share_coordinator().SubmitAll(std::move(part), std::move(done));
     };
     ShareStateResults answered = co_await AwaitCallback<ShareStateResults>(start);
@@ -42,13 +44,12 @@ asio::awaitable<ShareStateResults> SubmitShareStates(RequestContext& ctx, std::s
   co_return results;
 }
 
-template <class Response, class Request>
-Response ShareStateResponseOf(const Request& request, ShareStateResults results) {
-  Response response;
-  if (results.empty()) return response;
-  auto next = results.begin();
-  for (const auto& topic : request.topics) {
-    auto& answered = response.results.emplace_back();
+// Takes the results for `topics` from `next`.
+template <class Request, class Results>
+void AddShareStateResults(const Request& request, const decltype(Request::topics)& topics,
+                          ShareStateResults::iterator& next, Results& results) {
+  for (const auto& topic : topics) {
+    auto& answered = results.emplace_back();
     answered.topic_id = topic.topic_id;
     for (const auto& asked : topic.partitions) {
       ShareStateResult& result = *next++;
@@ -66,23 +67,42 @@ Response ShareStateResponseOf(const Request& request, ShareStateResults results)
       }
     }
   }
-  return response;
 }
 
 template <class Response, class Request>
 asio::awaitable<Response> HandleShareState(RequestContext& ctx, ShareStateOperation operation,
                                            Request request) {
-  std::vector<ShareStateRequest> requests;
-  for (const auto& topic : request.topics) {
-    for (const auto& entry : topic.partitions) {
-      requests.push_back({operation,
-                          {"", topic.topic_id, PartitionId(entry.partition)},
-                          ShareStateFromWire(entry)});
+  const bool may = AccessOf(ctx).MayCluster(AclOperation::kClusterAction);
+  std::vector<RequestOfGroup> requests;
+  const auto add = [&](auto& group) {
+    // As in Kafka, a group without a name or a partition gets no results.
+    const auto is_empty = [](const auto& topic) { return topic.partitions.empty(); };
+    if ((may && group.group_id.empty()) || std::ranges::all_of(group.topics, is_empty))
+      group.topics.clear();
+    for (const auto& topic : group.topics) {
+      for (const auto& entry : topic.partitions) {
+        requests.push_back({&group.group_id,
+                            {operation,
+                             {"", topic.topic_id, PartitionId(entry.partition)},
+                             ShareStateFromWire(entry)}});
+      }
     }
+  };
+  add(request);
+  std::ranges::for_each(request.other_groups, add);
+  constexpr ErrorCode kDenied = ErrorCode::kClusterAuthorizationFailed;
+  ShareStateResults results;
+  if (may) {
+    results = co_await SubmitShareStates(ctx, std::move(requests));
+  } else {
+    results.assign(requests.size(), {kDenied, UnauthorizedText(kDenied)});
   }
-  ShareStateResults results =
-      co_await SubmitShareStates(ctx, request.group_id, std::move(requests));
-  co_return ShareStateResponseOf<Response>(request, std::move(results));
+  Response response;
+  auto next = results.begin();
+  AddShareStateResults(request, request.topics, next, response.results);
+  for (const auto& other : request.other_groups)
+    AddShareStateResults(request, other.topics, next, response.other_groups.emplace_back().results);
+  co_return response;
 }
 
 }  // namespace

@@ -15,11 +15,12 @@ namespace {
 
 class ShareGroupStateTest : public DataTest {
  protected:
-  ShareStateResult Persist(ShareStateOperation operation, ShareState state = {}) {
+  ShareStateResult Persist(ShareStateOperation operation, ShareState state = {},
+                           const std::string& group = "g") {
     const auto result = std::make_shared<std::promise<ShareStateResult>>();
     std::future<ShareStateResult> future = result->get_future();
     broker_.broker().share_persister().Submit(
-        {operation, {"g", topic_id_, PartitionId(0)}, std::move(state)},
+        {operation, {group, topic_id_, PartitionId(0)}, std::move(state)},
         [result](ShareStateResult value) { result->set_value(std::move(value)); });
     return future.get();
   }
@@ -62,6 +63,22 @@ TEST_F(ShareGroupStateTest, ServesOtherBrokers) {
   EXPECT_EQ(Send<ReadShareGroupStateSummaryHandler>().state.start_offset, -1);
   topic_id_ = Uuid::Random();
   EXPECT_EQ(Send<InitializeShareGroupStateHandler>().error, ErrorCode::kUnknownTopicOrPartition);
+}
+
+TEST_F(ShareGroupStateTest, ARequestMayHaveOtherGroups) {
+  ASSERT_EQ(Persist(ShareStateOperation::kInitialize, state_).error, ErrorCode::kNone);
+  ASSERT_EQ(Persist(ShareStateOperation::kInitialize, {.start_offset = 3}, "first").error,
+            ErrorCode::kNone);
+  using Handler = ReadShareGroupStateSummaryHandler;
+  Handler::Request request;
+  request.group_id = "first";
+  request.topics.emplace_back().topic_id = topic_id_;
+  request.topics.back().partitions.emplace_back();
+  for (const char* group : {"", "g"}) request.other_groups.push_back({group, request.topics});
+  const auto response = client_.Call<Handler::Request, Handler::Response>(request, 1);
+  EXPECT_EQ(response.results.at(0).partitions.at(0).start_offset, 3);
+  EXPECT_TRUE(response.other_groups.at(0).results.empty());
+  EXPECT_EQ(response.other_groups.at(1).results.at(0).partitions.at(0).start_offset, 5);
 }
 
 }  // namespace

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/coordinator/share/remote_share_coordinators.h"
 
+#include <algorithm>
+#include <ranges>
 #include <utility>
+#include <vector>
 
 #include <glog/logging.h>
 
@@ -15,7 +18,7 @@ void RemoteShareCoordinators::Submit(BrokerId coordinator, ShareStateRequest req
   {
     const MutexLock lock(mutex_);
     const auto [queue, was_idle] = queues_.try_emplace(coordinator);
-    queue->second.push_back({std::move(request), std::move(done)});
+    queue->second.push_back({std::move(request), std::move(done), ++last_number_});
     if (!was_idle) return;
   }
   SendNext(coordinator);
@@ -27,7 +30,7 @@ RemoteShareCoordinators::Batch RemoteShareCoordinators::TakeBatch(BrokerId coord
     if (batch.empty()) return true;
     const ShareStateRequest& first = batch.begin()->second.request;
     return batch.size() < limits::kAskedPerPeerCallMax && request.operation == first.operation &&
-           request.key.group_id == first.key.group_id && !batch.contains(request.key);
+           !batch.contains(request.key);
   };
   const MutexLock lock(mutex_);
   std::deque<Call>& queue = queues_[coordinator];
@@ -43,10 +46,10 @@ RemoteShareCoordinators::Batch RemoteShareCoordinators::TakeBatch(BrokerId coord
   return batch;
 }
 
-template <class Response>
-void RemoteShareCoordinators::Complete(const Response& response, Batch& batch) {
-  const std::string group_id = batch.begin()->first.group_id;
-  for (const auto& topic : response.results) {
+template <class Results>
+void RemoteShareCoordinators::Complete(const std::string& group_id, const Results& results,
+                                       Batch& batch) {
+  for (const auto& topic : results) {
     for (const auto& entry : topic.partitions) {
       auto call =
           batch.extract(SharePartitionKey{group_id, topic.topic_id, PartitionId(entry.partition)});
@@ -57,24 +60,47 @@ void RemoteShareCoordinators::Complete(const Response& response, Batch& batch) {
   }
 }
 
+void RemoteShareCoordinators::KeepOnly(const std::string& group_id, Batch& batch,
+                                       BrokerId coordinator) {
+  const MutexLock lock(mutex_);
+  std::deque<Call>& queue = queues_[coordinator];
+  for (auto& [key, call] : batch) {
+    if (key.group_id != group_id) queue.push_back(std::move(call));
+  }
+  std::ranges::sort(queue, {}, &Call::number);
+  std::erase_if(batch, [&](const auto& one) { return one.first.group_id != group_id; });
+}
+
 template <class Request, class Response>
 void RemoteShareCoordinators::Send(BrokerId coordinator, Batch batch) {
   Request request;
   if constexpr (requires { request.with_extensions; }) request.with_extensions = true;
-  request.group_id = batch.begin()->first.group_id;
+  // The oldest call chooses, so that no group starves where the others have to be sent again.
+  request.group_id = std::ranges::min_element(batch, {}, [](const auto& one) {
+                       return one.second.number;
+                     })->first.group_id;
+  std::vector<std::string> others;
   for (const auto& [key, call] : batch) {
-    if (request.topics.empty() || request.topics.back().topic_id != key.topic_id) {
-      request.topics.emplace_back().topic_id = key.topic_id;
-    }
-    auto& entry = request.topics.back().partitions.emplace_back();
+    const bool is_other = key.group_id != request.group_id;
+    if (is_other && (others.empty() || others.back() != key.group_id))
+      request.other_groups.emplace_back().group_id = others.emplace_back(key.group_id);
+    auto& topics = is_other ? request.other_groups.back().topics : request.topics;
+    if (topics.empty() || topics.back().topic_id != key.topic_id)
+      topics.emplace_back().topic_id = key.topic_id;
+    auto& entry = topics.back().partitions.emplace_back();
     entry.partition = key.partition.value();
     ShareStateToWire(call.request.state, entry);
   }
+  std::string group_id = request.group_id;
   peers_.Send<Response>(
       coordinator, std::move(request),
-      [this, coordinator, sent = std::move(batch)](const Result<Response>& response) mutable {
+      [this, coordinator, sent = std::move(batch), group_id = std::move(group_id),
+       others = std::move(others)](const Result<Response>& response) mutable {
         if (response) {
-          Complete(*response, sent);
+          if (response->other_groups.empty()) KeepOnly(group_id, sent, coordinator);
+          Complete(group_id, response->results, sent);
+          for (const auto& [other, answered] : std::views::zip(others, response->other_groups))
+            Complete(other, answered.results, sent);
         } else {
           FailQueued(coordinator, response.error());
         }

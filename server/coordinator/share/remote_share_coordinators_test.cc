@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/coordinator/share/remote_share_coordinators.h"
 
+#include <atomic>
 #include <future>
+#include <span>
 
 #include <gtest/gtest.h>
 
@@ -22,23 +24,31 @@ class RemoteShareCoordinatorsTest : public ::testing::Test {
 
   RemoteShareCoordinatorsTest() {
     metadata_.AddBroker(kCoordinator.value(), node_.port());
-    node_.On<Request, Response>([gate = respond_](const Request& request, std::int16_t) {
+    node_.On<Request, Response>([this, gate = respond_](const Request& request, std::int16_t) {
       gate.Await();
       return Answer(request);
     });
   }
   ~RemoteShareCoordinatorsTest() override { peers_.Stop(); }
 
-  // Each start offset is the number of partitions in the request.
-  static std::optional<Response> Answer(const Request& request) {
+  // Each start offset is the number of partitions in the request that are answered.
+  std::optional<Response> Answer(const Request& request) const {
     if (request.group_id == "disconnect") return std::nullopt;
     Response response;
     if (request.group_id == "omit") return response;
-    auto& topic = response.results.emplace_back();
-    for (const auto& asked : request.topics.at(0).partitions) {
-      topic.partitions.emplace_back().partition = asked.partition;
-      topic.partitions.back().start_offset = std::ssize(request.topics.at(0).partitions);
-    }
+    const auto others =
+        std::span(request.other_groups).first(is_kafka_ ? 0 : request.other_groups.size());
+    std::int64_t count = std::ssize(request.topics.at(0).partitions);
+    for (const auto& other : others) count += std::ssize(other.topics.at(0).partitions);
+    const auto answer = [count](const auto& group, auto& results) {
+      auto& topic = results.emplace_back();
+      for (const auto& asked : group.topics.at(0).partitions) {
+        topic.partitions.emplace_back().partition = asked.partition;
+        topic.partitions.back().start_offset = count;
+      }
+    };
+    answer(request, response.results);
+    for (const auto& other : others) answer(other, response.other_groups.emplace_back().results);
     return response;
   }
 
@@ -53,6 +63,7 @@ class RemoteShareCoordinatorsTest : public ::testing::Test {
     return future;
   }
 
+  std::atomic<bool> is_kafka_ = false;
   testing::Gate respond_;
   testing::FakeMetadata metadata_;
   testing::FakeNode node_;
@@ -60,7 +71,17 @@ class RemoteShareCoordinatorsTest : public ::testing::Test {
   RemoteShareCoordinators remote_{peers_};
 };
 
-TEST_F(RemoteShareCoordinatorsTest, QueuedCallsForDistinctPartitionsOfAGroupShareARequest) {
+TEST_F(RemoteShareCoordinatorsTest, QueuedCallsOfAllGroupsShareARequest) {
+  auto in_flight = Read("a");
+  std::vector<std::future<ShareStateResult>> queued;
+  for (const char* group : {"b", "a", "c"}) queued.push_back(Read(group, group[0]));
+  respond_.Open();
+  EXPECT_EQ(in_flight.get().state.start_offset, 1);
+  for (auto& one : queued) EXPECT_EQ(one.get().state.start_offset, 3);
+}
+
+TEST_F(RemoteShareCoordinatorsTest, KafkaGetsARequestForEachGroup) {
+  is_kafka_ = true;
   auto in_flight = Read("a");
   auto first = Read("a", 1);
   auto other_group = Read("b", 3);
