@@ -59,6 +59,8 @@ class FakePartitionLog : public engine::PartitionLog {
   void SetAppends(Appends appends) { appends_ = appends; }
   std::size_t held_appends() const { return held_.size(); }
   int syncs() const { return syncs_; }
+  // Only appends with AppendTerms::defers_sync that no fsync has covered lie behind it.
+  Offset synced_end() const { return synced_end_; }
   // Ends the oldest append that is held. REQUIRES: there is one.
   void FinishAppend(Status status = {}) {
     Held held = std::move(held_.front());
@@ -66,7 +68,7 @@ class FakePartitionLog : public engine::PartitionLog {
     if (!status.has_value()) {
       held.done(std::unexpected(status.error()));
     } else {
-      held.done(Store(held.batch));
+      held.done(Store(held.batch, held.defers_sync));
     }
   }
 
@@ -142,6 +144,7 @@ class FakePartitionLog : public engine::PartitionLog {
   }
   void Sync(std::move_only_function<void(Status)> done) override {
     ++syncs_;
+    synced_end_ = offsets().log_end;
     done({});
   }
   void KeepFrom(Offset) override {}
@@ -174,17 +177,17 @@ class FakePartitionLog : public engine::PartitionLog {
     return follows_ && role_epoch_ == epoch;
   }
   using PartitionLog::Append;
-  void Append(records::ValidatedBatch batch, const engine::AppendTerms&,
+  void Append(records::ValidatedBatch batch, const engine::AppendTerms& terms,
               engine::AppendDone done) override {
     switch (appends_) {
       case Appends::kRefused:
         done(Fail(Errc::kStorage, "the fake does not append"));
         break;
       case Appends::kTaken:
-        done(Store(batch));
+        done(Store(batch, terms.defers_sync));
         break;
       case Appends::kHeld:
-        held_.push_back({std::move(batch), std::move(done)});
+        held_.push_back({std::move(batch), std::move(done), terms.defers_sync});
         break;
     }
   }
@@ -263,9 +266,10 @@ class FakePartitionLog : public engine::PartitionLog {
   struct Held {
     records::ValidatedBatch batch;
     engine::AppendDone done;
+    bool defers_sync;
   };
 
-  engine::AppendResult Store(records::ValidatedBatch& batch) {
+  engine::AppendResult Store(records::ValidatedBatch& batch, bool defers_sync) {
     const MutexLock lock(mutex_);
     const Offset base = log_end_;
     batch.stamped.SetBaseOffset(base);
@@ -273,6 +277,7 @@ class FakePartitionLog : public engine::PartitionLog {
     bytes += batch.records.text();
     log_end_ += batch.header.last_offset_delta + 1;
     batches_.emplace(log_end_ - 1, SharedBytes::Own(std::move(bytes)));
+    if (!defers_sync) synced_end_ = log_end_;
     return {.base_offset = base, .last_offset = log_end_ - 1, .log_start_offset = log_start_};
   }
 
@@ -325,6 +330,7 @@ class FakePartitionLog : public engine::PartitionLog {
   std::map<LeaderEpoch, Offset> epoch_ends_;
   mutable int reads_ = 0;
   std::atomic<int> syncs_ = 0;
+  std::atomic<Offset> synced_end_{Offset(0)};
 };
 
 }  // namespace gneiss::server::testing

@@ -2,7 +2,8 @@
 
 // Producers of both protocols share transactional ids, lose answers, give up and come again, on a
 // coordinator that crashes, whose log refuses writes, and whose partitions cannot always be told;
-// all of it decided by one seed. What must hold whatever happens:
+// all of it decided by one seed. In half of the runs the log shares a WAL with the partitions, and
+// a crash takes some of its records that nothing has fsynced. What must hold whatever happens:
 //   - a transaction is committed in all its partitions or in none;
 //   - it is committed if its producer was told so, and not if the producer has never asked for it;
 //   - in the end no partition has an open transaction;
@@ -12,7 +13,6 @@
 
 #include <array>
 #include <functional>
-#include <iostream>
 #include <map>
 #include <random>
 
@@ -62,6 +62,11 @@ class Simulation final : public TransactionShardHarness {
       producer.version = Chance(2) ? kTransactionV0 : kTransactionV2;
     }
     fails_ = Chance(2);
+    if (Chance(2)) {
+      is_all_durable_ = true;
+      shares_wal_ = [](const auto&, const auto&) { return true; };
+      Restart();
+    }
     SetAppends(Appends::kHeld);
   }
 
@@ -106,14 +111,11 @@ class Simulation final : public TransactionShardHarness {
     if (endings_.empty()) return;
     Ending ending = TakeEnding();
     std::vector<ErrorCode> codes;
-    std::cerr << "TRACE marker id=" << ending.marker.producer_id << "/"
-              << ending.marker.producer_epoch << " v" << ending.marker.transaction_version
-              << " commit=" << ending.marker.committed << " partitions=" << ending.partitions.size()
-              << "\n";
     bool all_know = true;
     for (const TopicPartition& tp : ending.partitions) {
       const bool fails = fails_ && Chance(4);
       codes.push_back(fails ? ErrorCode::kNotEnoughReplicas : partitions_[tp].End(ending.marker));
+      if (codes.back() == ErrorCode::kNone) SyncWal();
       all_know &= codes.back() == ErrorCode::kNone;
     }
     if (ending.completion) {
@@ -125,14 +127,31 @@ class Simulation final : public TransactionShardHarness {
   }
   // What was on its way to the log may have arrived or not.
   void Crash() {
-    std::cerr << "TRACE crash\n";
     shard_->Close(ErrorCode::kNotCoordinator);
     while (log_->held_appends() > 0) {
       log_->FinishAppend(Chance(2) ? Status() : Status(Fail(Errc::kShuttingDown, "")));
     }
     endings_.clear();
+    if (shares_wal_) CutPower();
     NewShard();
     shard_->Start(ReadLog());
+  }
+  void CutPower() {
+    late_.clear();  // they were in the same process
+    const auto unsynced = log_->offsets().log_end.value() - log_->synced_end().value();
+    const Offset end = log_->synced_end() + Roll(static_cast<int>(unsynced) + 1);
+    ASSERT_TRUE(log_->BecomeFollower(LeaderEpoch(0)));
+    log_->Truncate(LeaderEpoch(0), end, [](const Status& cut) { EXPECT_TRUE(cut); });
+    ASSERT_TRUE(log_->BecomeLeader(LeaderEpoch(0)));
+    SyncWal();
+  }
+  void SyncWal() {
+    log_->Sync([](const Status&) {});
+  }
+  ErrorCode WriteTo(const TopicPartition& tp, const ProducerIdentity& who, int write) {
+    const ErrorCode error = partitions_[tp].Write(who, write);
+    if (error == ErrorCode::kNone) SyncWal();
+    return error;
   }
 
   // --- the producers' side ---
@@ -152,8 +171,6 @@ class Simulation final : public TransactionShardHarness {
   }
   // It asks again, or begins anew as another process would.
   void LoseAnswer(Producer& producer) {
-    std::cerr << "TRACE p" << (&producer - producers_.data())
-              << " loses next=" << int(producer.next) << " attempt=" << producer.attempt << "\n";
     if (producer.next == Producer::Next::kWrite) {
       End(producer, kAbort);  // whether it was written is not known
     } else if (Chance(6)) {
@@ -185,38 +202,29 @@ class Simulation final : public TransactionShardHarness {
       producer.target = kPartitions[random_() % kPartitions.size()];
     }
     const TopicPartition& tp = producer.target;
-    if (producer.version < kTransactionV2 && producer.added.contains(tp)) {
-      producer.answer = std::make_shared<std::optional<ProducerAnswer>>(
-          ProducerAnswer{.error = WriteVerified(producer)});
-      return;
-    }
-    if (producer.version < kTransactionV2) {
+    const bool is_old = producer.version < kTransactionV2;
+    if (is_old && !producer.added.contains(tp)) {
       producer.answer = Add(producer.id, producer.identity, {tp}, kTransactionV0);
       return;
     }
-    // The partition has itself admitted, and writes a little later.
     producer.answer = std::make_shared<std::optional<ProducerAnswer>>();
-    shard_->AddPartitions(producer.id, producer.identity, {tp}, kTransactionV2,
-                          [this, tp, who = producer.identity, write = producer.write,
-                           answered = producer.answer](const ProducerAnswer& admitted) {
-                            if (admitted.error != ErrorCode::kNone) {
-                              *answered = admitted;
-                              return;
-                            }
-                            late_.push_back([this, tp, who, write, answered] {
-                              *answered =
-                                  ProducerAnswer{.error = partitions_[tp].Write(who, write)};
-                            });
-                          });
-  }
-  ErrorCode WriteVerified(const Producer& producer) {
-    SimulatedPartition& partition = partitions_[producer.target];
-    if (!partition.HasOpen(producer.identity.id)) {
-      const ErrorCode verified =
-          shard_->Verify(producer.id, producer.identity, {producer.target}).front();
-      if (verified != ErrorCode::kNone) return verified;
+    const auto write = [this, tp, who = producer.identity, number = producer.write,
+                        answered = producer.answer](const ProducerAnswer& admitted) {
+      const bool is_admitted = admitted.error == ErrorCode::kNone;
+      *answered = is_admitted ? ProducerAnswer{.error = WriteTo(tp, who, number)} : admitted;
+    };
+    if (!is_old) {
+      // The partition has itself admitted, and writes a little later.
+      return shard_->AddPartitions(producer.id, producer.identity, {tp}, kTransactionV2,
+                                   [this, write](const ProducerAnswer& admitted) {
+                                     if (admitted.error != ErrorCode::kNone) return write(admitted);
+                                     late_.emplace_back(std::bind_front(write, admitted));
+                                   });
     }
-    return partition.Write(producer.identity, producer.write);
+    if (partitions_[tp].HasOpen(producer.identity.id)) return write({});
+    if (shard_->MayLackPartitions(producer.id))
+      return shard_->RestorePartitions(producer.id, producer.identity, {tp}, write);
+    write({.error = shard_->Verify(producer.id, producer.identity, {tp}).front()});
   }
   void WriteLate() {
     if (late_.empty()) return;
@@ -226,13 +234,6 @@ class Simulation final : public TransactionShardHarness {
   }
 
   void Receive(Producer& producer, const ProducerAnswer& answer) {
-    std::cerr << "TRACE p" << (&producer - producers_.data()) << " v" << producer.version << " "
-              << producer.id << " got next=" << int(producer.next)
-              << " attempt=" << producer.attempt << " err=" << ToString(answer.error)
-              << " id=" << answer.producer.id << "/" << answer.producer.epoch
-              << " me=" << producer.identity.id << "/" << producer.identity.epoch
-              << " write=" << producer.write << " tp=" << producer.target
-              << " res=" << int(producer.result) << "\n";
     switch (answer.error) {
       case ErrorCode::kNone:
         return Succeed(producer, answer);

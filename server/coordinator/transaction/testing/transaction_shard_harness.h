@@ -58,12 +58,15 @@ class TransactionShardHarness : public ::testing::Test {
                       {marker, std::move(partitions), std::move(completion), std::move(answer)});
                 },
             .needs_sync =
-                [](const std::set<TopicPartition>& all) {
-                  return all.contains({"synced", PartitionId(0)});
+                [this](const std::set<TopicPartition>& all) {
+                  return (is_all_durable_ && !all.empty()) ||
+                         all.contains({"synced", PartitionId(0)});
                 },
-            .sync = [this](
-                        const auto&,
-                        TransactionShard::Answer<Status> done) { finish_sync_ = std::move(done); },
+            .sync =
+                [this](const auto&, TransactionShard::Answer<Status> done) {
+                  if (is_all_durable_) return done({});
+                  finish_sync_ = std::move(done);
+                },
             .shares_wal = shares_wal_});
     alarm_ = {};
     shard_->set_alarm(std::make_unique<FakeAlarm>(alarm_));
@@ -146,6 +149,7 @@ class TransactionShardHarness : public ::testing::Test {
   std::int16_t cluster_version_ = kTransactionV2;
   std::set<TopicPartition> deleted_;
   ProducerId last_id_{99};
+  bool is_all_durable_ = false;
   TransactionShard::Answer<Status> finish_sync_;
   decltype(TransactionShard::Parts::shares_wal) shares_wal_;  // from the next shard on
   std::deque<Ending> endings_;
