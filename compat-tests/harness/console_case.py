@@ -19,7 +19,7 @@ from harness.broker_process import BrokerProcess
 from harness.case import DEADLINE_SECONDS, CompatCase
 from harness.ports import reserve_port
 
-GNEISS = shlex.split(os.environ["COMPAT_BROKER"])
+GNEISS = shlex.split(os.environ.get("COMPAT_BROKER", ""))
 UNAVAILABLE_MAX = 5  # responses with 503 that one test may retry
 WRITABLE = {"console.allow": "create-topic,produce,reset-offsets"}
 ALL_CHANGES = {
