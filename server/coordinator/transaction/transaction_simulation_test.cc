@@ -56,7 +56,8 @@ struct Producer {
 class Simulation final : public TransactionShardHarness {
  public:
   explicit Simulation(std::uint32_t seed) : random_(seed) {
-    for (int i = 0; i < 4; ++i) {
+    const int producers = Chance(2) ? 2 : 4;  // four fence each other, and seldom commit
+    for (int i = 0; i < producers; ++i) {
       Producer& producer = producers_.emplace_back();
       producer.id = kIds[static_cast<std::size_t>(i) % kIds.size()];
       producer.version = Chance(2) ? kTransactionV0 : kTransactionV2;
@@ -82,6 +83,9 @@ class Simulation final : public TransactionShardHarness {
   int Roll(int sides) { return static_cast<int>(random_() % static_cast<unsigned>(sides)); }
 
   void Disturb() {
+    // Mostly another write covers a deferred one at once.
+    if (log_->synced_end() < log_->offsets().log_end && Chance(endings_.empty() ? 40 : 8))
+      return Crash();
     const int event = Roll(24);
     if (event < 10) {
       Step(producers_[random_() % producers_.size()]);
