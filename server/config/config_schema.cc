@@ -104,6 +104,7 @@ std::string BeyondTheRange(const ConfigKey& key, std::string_view value) {
 
 // Settings that Kafka compares without regard to letter case.
 constexpr std::string_view kInAnyCase[] = {
+    "schema.registry.compatibility.level",
     "group.consumer.migration.policy",
     "sasl.oauthbearer.assertion.algorithm",
 };

@@ -134,6 +134,32 @@ TEST_F(StoreTest, ImportKeepsIdsAndVersions) {
   EXPECT_EQ(Add("c", "'float'"), 42205);
 }
 
+TEST_F(StoreTest, EachMemberOfAConfigIsInheritedByItself) {
+  Configure(":.__GLOBAL:", "'compatibility':'forward','validateRules':true");
+  Configure("", "'compatibility':'full_transitive','normalize':true,'alias':'x'");
+  Configure("a", "'normalize':false");
+  const auto member = [&](const char* scope, const char* key) {
+    const Json config = EffectiveConfig(state, scope);
+    return config.Find(key) != nullptr ? WriteJson(*config.Find(key)) : "absent";
+  };
+  EXPECT_EQ(member("a", "compatibilityLevel"), R"("FULL_TRANSITIVE")");
+  EXPECT_EQ(member("a", "normalize"), "false");
+  EXPECT_EQ(member("a", "validateRules"), "true");
+  EXPECT_EQ(member("a", "alias"), "absent");
+  EXPECT_EQ(member(":.c:a", "compatibilityLevel"), R"("FORWARD")");
+  EXPECT_EQ(member(":.__GLOBAL:", "normalize"), "absent");
+  Add("a", "'int'");
+  EXPECT_EQ(Add("a", "'long'"), 40901);
+}
+
+TEST_F(StoreTest, AnImportIsNotNormalized) {
+  Configure("", "'normalize':true");
+  Commit(SetMode(state, "a", Mode::kImport, Force::kNo));
+  const std::string text = "{'type':'object','title':'Order'}";
+  EXPECT_EQ(Add("a", text, "'schemaType':'JSON','id':7"), 7);
+  EXPECT_EQ(GetById(state, 7, "").value()->content.text, Quoted(text));
+}
+
 TEST_F(StoreTest, AConfigKeepsMembersThatAreNotSent) {
   Configure(":.c:", "'compatibility':'full'");
   Configure(":.c:", "'normalize':true,'unknown':1");

@@ -86,8 +86,10 @@ bool IsEquivalent(const State& state, const ParsedContent& parsed, const EntryPt
 }
 
 ParseOptions OptionsForLookUp(const SchemaRequest& request, const Json& config, Mode mode) {
-  const bool normalize = request.normalize || MemberOf(config, "normalize").is_true();
-  return {.normalize = normalize, .validate = mode != Mode::kImport};
+  // Records may carry the guid of an imported schema, which changes with its text.
+  if (mode == Mode::kImport) return {.normalize = false, .validate = false};
+  return {.normalize = request.normalize || MemberOf(config, "normalize").is_true(),
+          .validate = true};
 }
 
 ParseOptions OptionsForNewVersion(const SchemaRequest& request, const Json& config, Mode mode) {

@@ -180,7 +180,17 @@ Outcome<Mode> GetMode(const State& state, std::string_view scope) {
 }
 
 Json EffectiveConfig(const State& state, std::string_view scope) {
-  return WithDefaultLevel(state, NearestSetting(state.configs(), scope, Json::Object()));
+  const std::string context = JoinSubject(SplitSubject(scope).context, "");
+  Json config = Json::Object();
+  for (const std::string_view layer :
+       {std::string_view(kGlobalScope), std::string_view(context), scope}) {
+    const auto found = state.configs().find(layer);
+    if (found == state.configs().end()) continue;
+    for (const auto& [key, value] : found->second.members()) {
+      if (layer == scope || !key.starts_with("alias")) config.Set(key, value);
+    }
+  }
+  return WithDefaultLevel(state, std::move(config));
 }
 
 Mode EffectiveMode(const State& state, std::string_view scope) {

@@ -50,7 +50,7 @@ Outcome<std::vector<EntryPtr>> ReferencedBy(const State& state, std::string_view
 // What the scope itself has; the global scope always has one.
 Outcome<Json> GetConfig(const State& state, std::string_view scope);
 Outcome<Mode> GetMode(const State& state, std::string_view scope);
-// What holds for the scope (defaultToGlobal).
+// What holds for the scope (defaultToGlobal). Each member of a config but an alias is inherited.
 Json EffectiveConfig(const State& state, std::string_view scope);
 Mode EffectiveMode(const State& state, std::string_view scope);
 
