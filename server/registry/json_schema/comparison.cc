@@ -16,6 +16,8 @@ bool HasSubschemas(const Node& node) {
          node.kind == Kind::kNot;
 }
 
+bool ListsValues(const Node& node) { return node.kind == Kind::kEnum || node.kind == Kind::kConst; }
+
 }  // namespace
 
 std::vector<Incompatibility> Comparison::Run(const Node& reader, const Node& writer) {
@@ -76,7 +78,7 @@ void Comparison::CompareKinds(const Node& reader, const Node& writer) {
   if (reader.kind == Kind::kEmpty || writer.kind == Kind::kFalse) return;
   budget_.Spend(reader.members.size() + writer.members.size());
   if (reader.combined() && writer.combined()) return CompareCombined(reader, writer);
-  if (reader.kind != writer.kind) {
+  if (reader.kind != writer.kind && !(ListsValues(reader) && ListsValues(writer))) {
     // Kafka Connect writes decimals as strings or numbers, and marks both as bytes.
     if ((reader.connect_bytes && writer.connect_bytes) || ReadsThroughMember(reader, writer))
       return;
@@ -133,7 +135,8 @@ void Comparison::CompareNumbers(const Node& reader, const Node& writer) {
 
 void Comparison::CompareValues(const Node& reader, const Node& writer) {
   if (std::ranges::includes(reader.values, writer.values)) return;
-  const PathSegment segment(*this, reader.kind == Kind::kEnum ? "enum" : "const");
+  const bool are_const = reader.kind == Kind::kConst && writer.kind == Kind::kConst;
+  const PathSegment segment(*this, are_const ? "const" : "enum");
   const bool narrowed = std::ranges::includes(writer.values, reader.values);
   Report({"ENUM_ARRAY_", narrowed ? "NARROWED" : "CHANGED"}, "lacks a value");
 }

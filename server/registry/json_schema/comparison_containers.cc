@@ -77,9 +77,12 @@ void Comparison::CompareAddedElement(const Node& element, const Node& writer,
 
 void Comparison::CompareProperties(const Node& reader, const Node& writer) {
   for (const std::string& name : reader.required) {
-    if (writer.required.contains(name) || !writer.properties.contains(name)) continue;
+    if (writer.required.contains(name)) continue;
+    // CompareAddedProperty judges one that only the reader declares.
     const auto property = reader.properties.find(name);
-    if (property == reader.properties.end() || property->second->has_default) continue;
+    if (property != reader.properties.end() &&
+        (property->second->has_default || !writer.properties.contains(name)))
+      continue;
     const PathSegment keyword(*this, "required");
     const PathSegment segment(*this, name);
     Report({"REQUIRED_ATTRIBUTE_ADDED"}, "requires a property that has no default");
@@ -103,9 +106,10 @@ void Comparison::CompareAddedProperty(const Node& reader, const Node& writer,
   const PathSegment segment(*this, name);
   const Node& property = *reader.properties.at(name);
   const bool open = IsOpen(writer);
-  if (open && property.kind == Kind::kEmpty) return;
-  CompareAddedElement(property, writer, name);
   const bool required = reader.required.contains(name);
+  if (open && property.kind == Kind::kEmpty && (!required || writer.required.contains(name)))
+    return;
+  CompareAddedElement(property, writer, name);
   if (required && !property.has_default) {
     Report({"REQUIRED_PROPERTY_ADDED_TO_", open ? "OPEN" : "UNOPEN", "_CONTENT_MODEL"},
            "adds a required property that has no default");

@@ -66,6 +66,18 @@ TEST(JsonSchemaTest, CanonicalTextKeepsOrderAndNormalizedTextSorts) {
             Quoted("{'x':[1.50,1E+3,-1.25E+5,0.001,1E-7,0.0,0,100]}"));
 }
 
+TEST(JsonSchemaTest, ANameThatBecomesRequiredNarrowsWhateverItsSchema) {
+  const std::string open = "{'type':'object'}";
+  ExpectNarrows(open, "{'type':'object','required':['a']}", "REQUIRED_ATTRIBUTE_ADDED");
+  ExpectNarrows(open, "{'type':'object','properties':{'a':{}},'required':['a']}",
+                "REQUIRED_PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL");
+}
+
+TEST(JsonSchemaTest, AConstIsAnEnumOfOneValue) {
+  ExpectNarrows("{'enum':['new','paid']}", "{'const':'new'}", "ENUM_ARRAY_NARROWED");
+  ExpectNarrows("{'enum':['x']}", "{'const':'x'}", "");
+}
+
 TEST(JsonSchemaTest, RefusesInvalidSchemasUnlessStored) {
   for (const char* text :
        {"[]", "3", "{'type':'text'}", "{'required':true}", "{'$ref':'#/x'}",

@@ -91,8 +91,7 @@ class Loader {
       node.members.assign(parts.begin(), parts.end());
     }
     if (schema.is_bool() && !schema.is_true()) node.kind = Kind::kFalse;
-    const Json* default_value = schema.Find("default");
-    node.has_default = default_value && !(modern() && default_value->is_null());
+    node.has_default = schema.Find("default") != nullptr;
     const Json* connect_type = schema.Find("connect.type");
     node.connect_bytes = connect_type && connect_type->text() == "bytes";
     for (const char* keyword : {"$defs", "definitions"}) LoadNamed(Get(schema, keyword), node);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/registry/protobuf/compatibility.h"
 
+#include <algorithm>
 #include <list>
 #include <set>
 #include <utility>
@@ -68,16 +69,6 @@ class Comparison {
 
  private:
   using MessagePair = std::pair<const Message*, const Message*>;
-  using FieldsByNumber = std::map<int, const Field*>;
-
-  // Confluent does not compare groups.
-  static FieldsByNumber ByNumber(const std::vector<Field>& fields) {
-    FieldsByNumber result;
-    for (const Field& field : fields) {
-      if (!field.is_group()) result[field.number] = &field;
-    }
-    return result;
-  }
 
   void Report(const char* type, std::string description) {
     if (found_.size() < kIncompatibilitiesMax) found_.push_back({type, std::move(description)});
@@ -145,62 +136,87 @@ class Comparison {
     }
   }
 
-  // Takes the fields that moved into `oneof` out of `plain`, the writer's fields outside of oneofs.
-  void CheckMovesInto(const Oneof& oneof, const Message& writer, FieldsByNumber& plain) {
-    std::vector<std::string> moved;
-    bool has_old_member = false;
-    for (const auto& [number, field] : ByNumber(oneof.fields)) {
-      if (plain.erase(number) != 0) {
-        moved.push_back(field->name);
-      } else if (writer.by_number.contains(number)) {
-        has_old_member = true;
-      }
+  // A field that is compared, and the oneof that it is in, if any.
+  struct Member {
+    const Field* field;
+    const Oneof* oneof;
+
+    std::string PathIn(const std::string& message) const {
+      return oneof != nullptr ? message + "/" + oneof->name : message;
     }
-    if (moved.empty() || (moved.size() == 1 && !has_old_member)) return;
-    Report(moved.size() > 1 ? "MULTIPLE_FIELDS_MOVED_TO_ONEOF" : "FIELD_MOVED_TO_EXISTING_ONEOF",
-           "The oneof at path '" + PathOf(writer) + "/" + oneof.name + "'" + in_reader_ +
-               " takes in '" + Join(moved, "', '") + "', declared outside of any oneof" +
-               in_writer_);
+  };
+  using Members = std::map<int, Member>;  // by number
+
+  // Confluent does not compare groups.
+  static Members MembersOf(const Message& message) {
+    Members members;
+    const auto add = [&](const std::vector<Field>& fields, const Oneof* oneof) {
+      for (const Field& field : fields) {
+        if (!field.is_group()) members[field.number] = {&field, oneof};
+      }
+    };
+    add(message.fields, nullptr);
+    for (const Oneof& oneof : message.oneofs) add(oneof.fields, &oneof);
+    return members;
   }
 
-  void CompareOneofs(const Message& reader, const Message& writer) {
-    std::map<std::string_view, FieldsByNumber> readers;
-    for (const Oneof& oneof : reader.oneofs) readers[oneof.name] = ByNumber(oneof.fields);
-    for (const Oneof& oneof : writer.oneofs) {
-      if (!readers.contains(oneof.name)) continue;
-      const std::string path = PathOf(writer) + "/" + oneof.name;
-      for (const auto& [number, field] : ByNumber(oneof.fields)) {
-        if (const Field* partner = readers[oneof.name][number]) {
-          CompareFields(*partner, *field, path);
-        } else {
-          Report("ONEOF_FIELD_REMOVED",
-                 Describe(*field, path) + " is missing from its oneof" + in_reader_);
-        }
+  // Of fields that the writer may set together, the reader's oneof would keep only one.
+  void CheckMovesInto(const Oneof& oneof, const Members& written, const std::string& path) {
+    std::vector<std::string> names;
+    std::set<const Oneof*> oneofs;
+    std::size_t plain = 0;
+    for (const Field& field : oneof.fields) {
+      const auto found = written.find(field.number);
+      if (found == written.end()) continue;
+      names.push_back(field.name);
+      if (found->second.oneof == nullptr) {
+        ++plain;
+      } else {
+        oneofs.insert(found->second.oneof);
       }
+    }
+    if (plain + oneofs.size() < 2) return;
+    Report(plain > 1 ? "MULTIPLE_FIELDS_MOVED_TO_ONEOF" : "FIELD_MOVED_TO_EXISTING_ONEOF",
+           "The oneof at path '" + path + "/" + oneof.name + "'" + in_reader_ + " takes in '" +
+               Join(names, "', '") + "', which are not in one oneof" + in_writer_);
+  }
+
+  // A oneof may go as a whole. One that stays, under any name, would look unset for a lost member.
+  void CheckRemovalsFrom(const Oneof& oneof, const Members& read, bool is_name_kept,
+                         const std::string& path) {
+    const auto is_read = [&](const Field& field) { return read.contains(field.number); };
+    if (!is_name_kept && std::ranges::none_of(oneof.fields, is_read)) return;
+    for (const Field& field : oneof.fields) {
+      if (is_read(field) || field.is_group()) continue;
+      Report("ONEOF_FIELD_REMOVED",
+             Describe(field, path + "/" + oneof.name) + " is missing from its oneof" + in_reader_);
     }
   }
 
   void CompareMessages(const Message& reader, const Message& writer) {
-    for (const Message* message : {&reader, &writer}) {
-      budget_.Spend(1 + message->fields.size() + message->messages.size());
-      for (const Oneof& oneof : message->oneofs) budget_.Spend(oneof.fields.size());
-    }
-    FieldsByNumber unpaired = ByNumber(writer.fields);
-    for (const Oneof& oneof : reader.oneofs) CheckMovesInto(oneof, writer, unpaired);
-    CompareOneofs(reader, writer);
+    const Members read = MembersOf(reader), written = MembersOf(writer);
+    budget_.Spend(2 + read.size() + written.size() + reader.messages.size() +
+                  writer.messages.size());
     const std::string path = PathOf(writer);
-    for (const auto& [number, field] : ByNumber(reader.fields)) {
-      if (const auto partner = unpaired.extract(number)) {
-        CompareFields(*field, *partner.mapped(), path);
-      } else if (field->label == Label::kRequired) {
-        Report("REQUIRED_FIELD_ADDED",
-               Describe(*field, path) + " is required" + in_reader_ + " but missing" + in_writer_);
+    std::set<std::string_view> oneof_names;
+    for (const Oneof& oneof : reader.oneofs) {
+      oneof_names.insert(oneof.name);
+      CheckMovesInto(oneof, written, path);
+    }
+    for (const Oneof& oneof : writer.oneofs)
+      CheckRemovalsFrom(oneof, read, oneof_names.contains(oneof.name), path);
+    for (const auto& [number, member] : read) {
+      if (const auto partner = written.find(number); partner != written.end()) {
+        CompareFields(*member.field, *partner->second.field, member.PathIn(path));
+      } else if (member.field->label == Label::kRequired) {
+        Report("REQUIRED_FIELD_ADDED", Describe(*member.field, path) + " is required" + in_reader_ +
+                                           " but missing" + in_writer_);
       }
     }
-    for (const auto& [number, field] : unpaired) {
-      if (field->label != Label::kRequired) continue;
-      Report("REQUIRED_FIELD_REMOVED",
-             Describe(*field, path) + " is required" + in_writer_ + " but missing" + in_reader_);
+    for (const auto& [number, member] : written) {
+      if (member.field->label != Label::kRequired || read.contains(number)) continue;
+      Report("REQUIRED_FIELD_REMOVED", Describe(*member.field, path) + " is required" + in_writer_ +
+                                           " but missing" + in_reader_);
     }
     CompareNested(reader, writer);
   }

@@ -44,6 +44,12 @@ TEST(ProtobufCompatibilityTest, JudgesChangesOfAMessage) {
       {"N a = 1; N b = 2;", "oneof o { N a = 1; N b = 2; }", "MULTIPLE_FIELDS_MOVED_TO_ONEOF"},
       {"N a = 1; oneof o { N b = 2; }", "oneof o { N a = 1; N b = 2; }",
        "FIELD_MOVED_TO_EXISTING_ONEOF"},
+      {"oneof o { N a = 1; } oneof p { N b = 2; }", "oneof q { N a = 1; N b = 2; }",
+       "FIELD_MOVED_TO_EXISTING_ONEOF"},
+      {"int64 a = 1;", "oneof o { sint64 a = 1; }", "FIELD_SCALAR_KIND_CHANGED"},
+      {"oneof o { M a = 1; }", "N a = 1;", "FIELD_NAMED_TYPE_CHANGED"},
+      {"oneof o { N a = 1; N b = 2; }", "N a = 1; oneof p { N b = 2; }", ""},
+      {"oneof o { N a = 1; N b = 2; }", "oneof p { N a = 1; }", "ONEOF_FIELD_REMOVED"},
   };
   for (const auto& [writer, reader, verdict] : cases) {
     EXPECT_EQ(Verdict(WithBody(writer), WithBody(reader)), verdict) << writer << " -> " << reader;
@@ -59,6 +65,14 @@ TEST(ProtobufCompatibilityTest, NamesAFieldThatChangedInAReference) {
   EXPECT_EQ(Verdict(with("int32"), with("int64")), "");
   EXPECT_THAT(with("float")->CheckReads(*with("int32"), {}).at(0).description,
               HasSubstr("'cents' at path '#/Price/2' is 'float' in the new"));
+}
+
+TEST(ProtobufCompatibilityTest, AFileThatOnlyImportsAnotherStandsForIt) {
+  const auto with = [](const std::string& type) {
+    return Parsed(Proto3("import public 'p.proto';"),
+                  {{"p.proto", Proto3("message Price {" + type + " cents = 1; }")}});
+  };
+  EXPECT_EQ(Verdict(with("int64"), with("sint64")), "FIELD_SCALAR_KIND_CHANGED");
 }
 
 }  // namespace

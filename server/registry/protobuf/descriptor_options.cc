@@ -3,6 +3,8 @@
 
 #include <google/protobuf/text_format.h>
 #include <google/protobuf/unknown_field_set.h>
+#include <array>
+#include <map>
 #include <span>
 #include <utility>
 
@@ -39,15 +41,31 @@ constexpr int kMetaNumber = 1088;
 struct ExtraOptions {
   std::string_view meta{};
   int debug_redact_number = 0;
+  int features_number = 0;
 };
+
+// The fields of FeatureSet that Confluent prints, and their values. Both count from 1.
+struct Feature {
+  const char* name;
+  std::array<const char*, 3> values;
+};
+constexpr Feature kFeatures[] = {{"field_presence", {"EXPLICIT", "IMPLICIT", "LEGACY_REQUIRED"}},
+                                 {"enum_type", {"OPEN", "CLOSED"}},
+                                 {"repeated_field_encoding", {"PACKED", "EXPANDED"}},
+                                 {"utf8_validation", {nullptr, "VERIFY", "NONE"}},
+                                 {"message_encoding", {"LENGTH_PREFIXED", "DELIMITED"}},
+                                 {"json_format", {"ALLOW", "LEGACY_BEST_EFFORT"}}};
 
 ExtraOptions ExtraOptionsOf(const pb::Message& proto) {
   const std::string& type = proto.GetDescriptor()->name();
-  if (type == "FileOptions") return {"confluent.file_meta"};
-  if (type == "MessageOptions") return {"confluent.message_meta"};
-  if (type == "FieldOptions") return {"confluent.field_meta", 16};
-  if (type == "EnumOptions") return {"confluent.enum_meta"};
-  if (type == "EnumValueOptions") return {"confluent.enum_value_meta", 3};
+  if (type == "FileOptions") return {"confluent.file_meta", 0, 50};
+  if (type == "MessageOptions") return {"confluent.message_meta", 0, 12};
+  if (type == "FieldOptions") return {"confluent.field_meta", 16, 21};
+  if (type == "EnumOptions") return {"confluent.enum_meta", 0, 7};
+  if (type == "EnumValueOptions") return {"confluent.enum_value_meta", 3, 2};
+  if (type == "OneofOptions") return {.features_number = 1};
+  if (type == "ServiceOptions") return {.features_number = 34};
+  if (type == "MethodOptions") return {.features_number = 35};
   return {};
 }
 
@@ -103,6 +121,25 @@ std::string WriteMeta(const OptionValue& value, std::span<const MetaField> field
   return bytes;
 }
 
+OptionValue ReadFeatures(const std::string& bytes) {
+  OptionValue message{.kind = OptionValue::Kind::kMessage};
+  pb::UnknownFieldSet set;
+  if (!set.ParseFromString(bytes)) return message;
+  std::map<int, std::uint64_t> values;
+  for (int i = 0; i < set.field_count(); ++i) {
+    const pb::UnknownField& field = set.field(i);
+    if (field.type() == pb::UnknownField::TYPE_VARINT) values[field.number()] = field.varint();
+  }
+  int number = 0;
+  for (const auto& [name, names] : kFeatures) {
+    const std::uint64_t index = values[++number] - 1;
+    if (index >= names.size() || names[index] == nullptr) continue;
+    message.items.push_back(
+        {.kind = OptionValue::Kind::kIdentifier, .text = names[index], .key = name});
+  }
+  return message;
+}
+
 }  // namespace
 
 Options ReadDescriptorOptions(const pb::Message& proto) {
@@ -128,6 +165,8 @@ Options ReadDescriptorOptions(const pb::Message& proto) {
       options.push_back({"debug_redact", {kIdentifier, field.varint() != 0 ? "true" : "false"}});
     }
   }
+  if (const auto features = StringsAt(unknown, extra.features_number); !features.empty())
+    options.push_back({"features", ReadFeatures(Join(features, ""))});
   OptionValue meta = ReadMeta(Join(StringsAt(unknown, kMetaNumber), ""), kMetaFields);
   if (!extra.meta.empty() && !meta.items.empty()) {
     options.push_back({.name = std::string(extra.meta), .value = std::move(meta), .custom = true});

@@ -88,8 +88,8 @@ class ProtobufSchema final : public Schema {
 
   std::vector<Incompatibility> CheckReads(const Schema& writer,
                                           const CompatibilityOptions& options) const override {
-    return FindIncompatibilities(files_.last(),
-                                 static_cast<const ProtobufSchema&>(writer).files_.last(), options);
+    return FindIncompatibilities(RecordFile(),
+                                 static_cast<const ProtobufSchema&>(writer).RecordFile(), options);
   }
 
   Result<std::string> PayloadToJson(std::string_view payload) const override {
@@ -128,13 +128,15 @@ class ProtobufSchema final : public Schema {
     return AddFile(path, QuoteBytesDefaults(text), budget);
   }
 
-  // Where message indexes begin. A file with no message and one public import stands for that
-  // import.
-  const Message& RecordScope() const {
+  // Where message indexes begin.
+  const Message& RecordScope() const { return RecordFile().top; }
+
+  // A file with no message and one public import stands for that import.
+  const ProtoFile& RecordFile() const {
     const ProtoFile& file = files_.last();
     const bool forwards = file.top.messages.empty() && file.public_imports.size() == 1;
     const ProtoFile* imported = forwards ? files_.FindFile(file.public_imports[0]) : nullptr;
-    return imported != nullptr ? imported->top : file.top;
+    return imported != nullptr ? *imported : file;
   }
 
   FileSet files_{&BuiltInFiles()};

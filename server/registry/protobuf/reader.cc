@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/registry/protobuf/reader.h"
 
+#include <re2/re2.h>
 #include <algorithm>
 #include <cctype>
 #include <limits>
@@ -26,7 +27,8 @@ class FileReader {
 
   ProtoFile Read() {
     ProtoFile file;
-    file.syntax = descriptor_.syntax();
+    // Confluent prints a file of an edition without a syntax, and its features as options.
+    if (descriptor_.syntax() != "editions") file.syntax = descriptor_.syntax();
     file.package = descriptor_.package();
     const auto& public_list = descriptor_.public_dependency();
     const std::set<int> public_indexes(public_list.begin(), public_list.end());
@@ -273,6 +275,12 @@ Result<ProtoFile> ReadText(std::string_view text, WorkBudget& budget) {
   const Status parsed = source->Parse(text, budget);
   Result<ProtoFile> file = parsed ? ReadParsed(*source) : std::unexpected(parsed.error());
   if (file || budget.exceeded()) return file;
+  if (static const RE2 edition(R"((?m)^\s*edition\s*=\s*["'])"); RE2::PartialMatch(text, edition)) {
+    return Fail(Errc::kInvalidArgument,
+                file.error().detail +
+                    " The text of a file with a Protobuf edition is not supported; send its "
+                    "descriptor in Base64, as serializers do.");
+  }
   budget = before;
   const std::string rewritten = ToProtocGrammar(text);
   if (rewritten == text || !source.emplace().Parse(rewritten, budget)) return file;
