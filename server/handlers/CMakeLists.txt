@@ -40,6 +40,7 @@ target_sources(gneiss_server_cold PRIVATE
   ${CMAKE_CURRENT_SOURCE_DIR}/alter_user_scram_credentials.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/api_versions.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/broker_envelope.cc
+  ${CMAKE_CURRENT_SOURCE_DIR}/common/change_log.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/group_events.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/link_changes.cc
   ${CMAKE_CURRENT_SOURCE_DIR}/common/linked_creation.cc

@@ -6,6 +6,7 @@
 #include "server/cluster/controller/controller.h"
 #include "server/handlers/common/broker_config_changes.h"
 #include "server/handlers/common/change_bound.h"
+#include "server/handlers/common/change_log.h"
 #include "server/handlers/common/config_access.h"
 #include "server/handlers/common/dead_letter_changes.h"
 #include "server/handlers/common/from_client.h"
@@ -36,6 +37,8 @@ boost::asio::awaitable<AlterConfigsHandler::Response> AlterConfigsHandler::Handl
   co_await ApplyModeChanges(ctx, modes, response);
   std::ranges::move(hidden.responses, std::back_inserter(response.responses));
   RestoreRequestOrder(asked, response.responses);
+  request.resources = asked;
+  LogChanges(ctx, request, response);
   co_return response;
 }
 

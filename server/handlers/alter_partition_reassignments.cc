@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/handlers/alter_partition_reassignments.h"
 
-#include <utility>
-
 #include "server/cluster/controller/controller.h"
 #include "server/handlers/common/answer_bound.h"
+#include "server/handlers/common/change_log.h"
 #include "server/handlers/common/from_client.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/net/dispatch/api_server.h"
@@ -43,7 +42,9 @@ AlterPartitionReassignmentsHandler::Handle(RequestContext& ctx, Request request)
     co_return Refused(request);
   }
   const ControllerRequest who = FromClient(ctx);
-  co_return co_await ctx.server().controller().Submit<Response>(who, std::move(request));
+  Response response = co_await ctx.server().controller().Submit<Response>(who, request);
+  LogChanges(ctx, request, response);
+  co_return response;
 }
 
 }  // namespace gneiss::server

@@ -15,6 +15,7 @@
 #include "server/base/error_mapping.h"
 #include "server/cluster/controller/topic_name.h"
 #include "server/config/log_dirs.h"
+#include "server/handlers/common/change_log.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
@@ -152,10 +153,11 @@ boost::asio::awaitable<AlterReplicaLogDirsHandler::Response> AlterReplicaLogDirs
     }
     co_return response;
   }
-  auto work = [&broker = ctx.broker(), request = std::move(request)]() {
-    return Alter(broker, request);
-  };
-  co_return co_await ctx.broker().queues().all_log_dirs().Run(std::move(work), KeptClaimOf(ctx));
+  auto work = [&broker = ctx.broker(), request]() { return Alter(broker, request); };
+  Response response =
+      co_await ctx.broker().queues().all_log_dirs().Run(std::move(work), KeptClaimOf(ctx));
+  LogChanges(ctx, request, response);
+  co_return response;
 }
 
 }  // namespace gneiss::server

@@ -6,6 +6,7 @@
 #include "server/base/loops/await_callback.h"
 #include "server/coordinator/group/group_coordinator.h"
 #include "server/handlers/common/answer_bound.h"
+#include "server/handlers/common/change_log.h"
 #include "server/handlers/common/group_version.h"
 #include "server/handlers/common/share_offsets.h"
 #include "server/handlers/common/unauthorized.h"
@@ -35,13 +36,14 @@ AlterShareGroupOffsetsHandler::Handle(RequestContext& ctx, Request request) {
     ctx.broker().groups().AlterShareOffsets(request.group_id, offsets, std::move(done));
   };
   const ShareOffsetsResult result = co_await AwaitCallback<ShareOffsetsResult>(start);
-  if (result.error != ErrorCode::kNone) co_return ShareOffsetsErrorResponse<Response>(result);
+  if (result.error != ErrorCode::kNone) response = ShareOffsetsErrorResponse<Response>(result);
   for (auto& topic : response.responses) {
     for (auto& partition : topic.partitions) {
       const auto failure = result.failed.find({topic.topic_id, partition.partition_index});
       if (failure != result.failed.end()) SetShareStateError(failure->second, partition);
     }
   }
+  LogChanges(ctx, request, response);
   co_return response;
 }
 

@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "protocol/backup_actions.h"
+#include "protocol/base/text.h"
 #include "server/backup/backup_service.h"
+#include "server/handlers/common/audit_log.h"
 #include "server/net/dispatch/access_of.h"
 #include "server/net/dispatch/broker.h"
 
@@ -67,6 +69,14 @@ boost::asio::awaitable<BackupHandler::Response> BackupHandler::Handle(RequestCon
                   [&](const auto& one) { return !access.MayGroup(AclOperation::kRead, one); });
   }
   Response response = service->Serve(request);
+  const bool takes_back =
+      action == BackupAction::kTakeBack || action == BackupAction::kForceTakeBack;
+  if ((takes_back || action == BackupAction::kRestoreOffsets) && request.job == 0 &&
+      response.error_code == 0) {
+    LogChange(ctx, takes_back ? "backup taken back" : "offsets restored",
+              "topics=" + Join(request.topics, ",", Quotable) +
+                  " groups=" + Join(request.groups, ",", Quotable));
+  }
   co_return is_broker ? std::move(response)
                       : WhatMayBeSeen(access, request.topics.empty(), std::move(response));
 }

@@ -6,6 +6,7 @@
 
 #include "server/cluster/controller/controller.h"
 #include "server/handlers/common/change_bound.h"
+#include "server/handlers/common/change_log.h"
 #include "server/handlers/common/from_client.h"
 #include "server/handlers/common/link_changes.h"
 #include "server/handlers/common/stays_local.h"
@@ -37,7 +38,7 @@ boost::asio::awaitable<CreatePartitionsHandler::Response> CreatePartitionsHandle
   for (const auto& topic : request.topics) WarnOfLocalTopicChange(ctx, topic.name);
   MutationQuota quota = MutationQuotaOf(ctx, kFirstVersionWithPartitionQuota);
   const ControllerRequest who = FromClient(ctx, &quota);
-  Response response = co_await ctx.server().controller().Submit<Response>(who, std::move(request));
+  Response response = co_await ctx.server().controller().Submit<Response>(who, request);
   ctx.Pause(quota.pause());
   for (const auto& topic : copies) {
     auto& result = response.results.emplace_back();
@@ -53,6 +54,7 @@ boost::asio::awaitable<CreatePartitionsHandler::Response> CreatePartitionsHandle
     answer.error_code = ToWire(ErrorCode::kTopicAuthorizationFailed);
     answer.error_message = std::nullopt;
   }
+  LogChanges(ctx, request, response);
   co_return response;
 }
 

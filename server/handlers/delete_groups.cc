@@ -9,6 +9,7 @@
 #include "server/base/error_mapping.h"
 #include "server/base/loops/completions.h"
 #include "server/coordinator/group/group_coordinator.h"
+#include "server/handlers/common/change_log.h"
 #include "server/handlers/common/group_access.h"
 #include "server/handlers/common/loop_share.h"
 #include "server/net/dispatch/access_of.h"
@@ -39,6 +40,7 @@ asio::awaitable<DeleteGroupsHandler::Response> DeleteGroupsHandler::Handle(Reque
   }
   const std::vector<ErrorCode> codes = co_await All(errors);
   for (std::size_t i = 0; i < codes.size(); ++i) response.results[i].error_code = ToWire(codes[i]);
+  LogChanges(ctx, request, response);
   co_return response;
 }
 

@@ -15,6 +15,7 @@
 
 #include "server/base/error_mapping.h"
 #include "server/base/loops/completions.h"
+#include "server/handlers/common/change_log.h"
 #include "server/handlers/common/stays_local.h"
 #include "server/metadata/metadata_source.h"
 #include "server/net/dispatch/access_of.h"
@@ -152,6 +153,7 @@ asio::awaitable<DeleteRecordsHandler::Response> DeleteRecordsHandler::Handle(Req
     const std::chrono::milliseconds time(std::max(request.timeout_ms, 0));
     co_await WaitForReplicas(ctx, moves, broker.clock().Now() + time);
   }
+  LogChanges(ctx, request, response);
   co_return response;
 }
 

@@ -7,6 +7,7 @@
 #include "server/base/loops/await_callback.h"
 #include "server/coordinator/group/group_coordinator.h"
 #include "server/handlers/common/answer_bound.h"
+#include "server/handlers/common/change_log.h"
 #include "server/handlers/common/group_version.h"
 #include "server/handlers/common/share_offsets.h"
 #include "server/handlers/common/unauthorized.h"
@@ -34,13 +35,14 @@ DeleteShareGroupOffsetsHandler::Handle(RequestContext& ctx, Request request) {
     ctx.broker().groups().DeleteShareOffsets(request.group_id, ids, std::move(done));
   };
   const ShareOffsetsResult result = co_await AwaitCallback<ShareOffsetsResult>(start);
-  if (result.error != ErrorCode::kNone) co_return ShareOffsetsErrorResponse<Response>(result);
+  if (result.error != ErrorCode::kNone) response = ShareOffsetsErrorResponse<Response>(result);
   for (auto& topic : response.responses) {
     const ShareStateError* const failure = FirstErrorOf(result.failed, topic.topic_id);
     if (failure == nullptr) continue;
     SetShareStateError(*failure, topic);
     if (failure->error == ErrorCode::kUnknownTopicOrPartition) topic.topic_id = {};
   }
+  LogChanges(ctx, request, response);
   co_return response;
 }
 

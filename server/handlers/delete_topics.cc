@@ -12,6 +12,7 @@
 #include "server/backup/backup_service.h"
 #include "server/cluster/controller/controller.h"
 #include "server/cluster/controller/delete_topics_plan.h"
+#include "server/handlers/common/change_log.h"
 #include "server/handlers/common/from_client.h"
 #include "server/handlers/common/linked_creation.h"
 #include "server/handlers/common/stays_local.h"
@@ -189,12 +190,13 @@ boost::asio::awaitable<DeleteTopicsHandler::Response> DeleteTopicsHandler::Handl
   } else {
     MutationQuota quota = MutationQuotaOf(ctx, kFirstVersionWithDeletionQuota);
     const ControllerRequest who = FromClient(ctx, &quota);
-    response = co_await ctx.server().controller().Submit<Response>(who, std::move(request));
+    response = co_await ctx.server().controller().Submit<Response>(who, request);
     ctx.Pause(quota.pause());
   }
   if (backup != nullptr)
     co_await AwaitBackupJob(ctx, backup->CancelDeletion(RefusedDeletions(*image, response)));
   std::ranges::move(hidden.responses, std::back_inserter(response.responses));
+  LogChanges(ctx, request, response);
   co_return response;
 }
 

@@ -6,6 +6,7 @@
 
 #include "server/cluster/controller/controller.h"
 #include "server/handlers/common/answer_bound.h"
+#include "server/handlers/common/change_log.h"
 #include "server/handlers/common/from_client.h"
 #include "server/handlers/common/loop_share.h"
 #include "server/handlers/common/unauthorized.h"
@@ -51,8 +52,9 @@ boost::asio::awaitable<ElectLeadersHandler::Response> ElectLeadersHandler::Handl
     co_return Refused(request, ctx.version());
   }
   const ControllerRequest who = FromClient(ctx);
-  Response response = co_await ctx.server().controller().Submit<Response>(who, std::move(request));
+  Response response = co_await ctx.server().controller().Submit<Response>(who, request);
   if (ctx.version() == 0) response.error_code = 0;  // it has only those of the partitions
+  LogChanges(ctx, request, response);
   co_return response;
 }
 

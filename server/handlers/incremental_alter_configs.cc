@@ -13,6 +13,7 @@
 #include "server/config/log_levels.h"
 #include "server/handlers/common/broker_config_changes.h"
 #include "server/handlers/common/change_bound.h"
+#include "server/handlers/common/change_log.h"
 #include "server/handlers/common/config_access.h"
 #include "server/handlers/common/dead_letter_changes.h"
 #include "server/handlers/common/from_client.h"
@@ -90,7 +91,7 @@ IncrementalAlterConfigsHandler::Handle(RequestContext& ctx, Request request) {
   Response response;
   if (!request.resources.empty()) {
     const ControllerRequest who = FromClient(ctx);
-    response = co_await ctx.server().controller().Submit<Response>(who, std::move(request));
+    response = co_await ctx.server().controller().Submit<Response>(who, request);
     if (!validate_only) LogBrokerChanges(ctx, asked, response);
   }
   for (const Altered& resource : accepted) {
@@ -101,6 +102,8 @@ IncrementalAlterConfigsHandler::Handle(RequestContext& ctx, Request request) {
   co_await ApplyModeChanges(ctx, modes, response);
   std::ranges::move(hidden.responses, std::back_inserter(response.responses));
   RestoreRequestOrder(asked, response.responses);
+  request.resources = asked;
+  LogChanges(ctx, request, response);
   co_return response;
 }
 

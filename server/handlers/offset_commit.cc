@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/handlers/offset_commit.h"
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <memory>
@@ -11,6 +12,8 @@
 #include "server/base/error_mapping.h"
 #include "server/base/loops/await_callback.h"
 #include "server/coordinator/group/group_coordinator.h"
+#include "server/handlers/common/audit_log.h"
+#include "server/handlers/common/change_log.h"
 #include "server/handlers/common/group_access.h"
 #include "server/handlers/common/split_commit.h"
 #include "server/handlers/common/stays_local.h"
@@ -63,13 +66,22 @@ asio::awaitable<OffsetCommitHandler::Response> OffsetCommitHandler::Handle(Reque
       SplitOffsetCommit<Response>(*image, access, std::move(request.topics), naming, refusal);
   if (split.slots.empty()) co_return std::move(split.response);
   if (group != kUpstreamGroup) WarnOfLocalRequest(ctx, Request::kName);
+  std::string reset;
+  if (request.member_id.empty()) reset = DescribeOffsetReset(ctx, group, split.items);
+  if (!reset.empty()) reset = "group=" + Quotable(group) + " offsets=" + reset;
   CommitRequest commit = ToCommit(std::move(request), ctx.version());
   commit.items = std::move(split.items);
   auto start = [&groups = ctx.broker().groups(), group = std::move(group),
                 commit = std::move(commit)](auto done) mutable {
     groups.CommitOffsets(group, std::move(commit), std::move(done));
   };
-  split.AnswerEach(co_await AwaitCallback<std::vector<ErrorCode>>(std::move(start)));
+  const auto errors = co_await AwaitCallback<std::vector<ErrorCode>>(std::move(start));
+  split.AnswerEach(errors);
+  if (!reset.empty() && std::ranges::contains(errors, ErrorCode::kNone)) {
+    LogChange(ctx, "offsets reset", reset);
+  } else if (!reset.empty()) {
+    ctx.mutable_connection().last_commit = {};  // the retry is logged
+  }
   co_return std::move(split.response);
 }
 

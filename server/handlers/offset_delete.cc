@@ -13,6 +13,7 @@
 #include "server/base/limits.h"
 #include "server/base/loops/await_callback.h"
 #include "server/coordinator/group/group_coordinator.h"
+#include "server/handlers/common/change_log.h"
 #include "server/handlers/common/group_access.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/metadata/metadata_source.h"
@@ -100,7 +101,9 @@ asio::awaitable<OffsetDeleteHandler::Response> OffsetDeleteHandler::Handle(Reque
     result.partitions.insert(result.partitions.end(), part.partitions.begin(),
                              part.partitions.end());
   } while (!rest.empty() && result.error == ErrorCode::kNone);
-  co_return ToResponse(*image, access, request, result);
+  Response response = ToResponse(*image, access, request, result);
+  LogChanges(ctx, request, response);
+  co_return response;
 }
 
 }  // namespace gneiss::server

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/handlers/remove_raft_voter.h"
 
-#include <utility>
-
+#include "server/handlers/common/change_log.h"
 #include "server/handlers/common/from_client.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/net/dispatch/api_server.h"
@@ -15,7 +14,9 @@ boost::asio::awaitable<RemoveRaftVoterHandler::Response> RemoveRaftVoterHandler:
     co_return UnauthorizedForCluster<Response>();
   }
   const ControllerRequest who = FromClient(ctx);
-  co_return co_await ctx.server().controller().Submit<Response>(who, std::move(request));
+  Response response = co_await ctx.server().controller().Submit<Response>(who, request);
+  LogChanges(ctx, request, response);
+  co_return response;
 }
 
 }  // namespace gneiss::server

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/handlers/unregister_broker.h"
 
-#include <utility>
-
 #include "server/cluster/controller/controller.h"
+#include "server/handlers/common/change_log.h"
 #include "server/handlers/common/from_client.h"
 #include "server/handlers/common/unauthorized.h"
 #include "server/net/dispatch/api_server.h"
@@ -16,7 +15,9 @@ boost::asio::awaitable<UnregisterBrokerHandler::Response> UnregisterBrokerHandle
     co_return UnauthorizedForCluster<Response>();
   }
   const ControllerRequest who = FromClient(ctx);
-  co_return co_await ctx.server().controller().Submit<Response>(who, std::move(request));
+  Response response = co_await ctx.server().controller().Submit<Response>(who, request);
+  LogChanges(ctx, request, response);
+  co_return response;
 }
 
 }  // namespace gneiss::server

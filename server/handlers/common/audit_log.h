@@ -13,11 +13,13 @@
 
 namespace gneiss::server {
 
-// Logs who has changed an ACL, a credential or a broker's settings. Only authorized clients cause
-// these lines, and each one matters, so bursts are not summed up. `fields` holds no secret.
+// Logs who has deleted or reconfigured something. Only authorized clients cause these lines, and
+// each one matters, so bursts are not summed up. `fields` holds no secret.
 inline void LogChange(const RequestContext& ctx, std::string_view event, std::string_view fields) {
+  const ControllerRequest who = FromClient(ctx);
+  if (!who.client) return;  // the broker's own work
   LOG(INFO) << event << " " << fields << " by=" << Quotable(ctx.principal().ToString())
-            << " from=" << FromClient(ctx).client->host;
+            << " from=" << who.client->host;
 }
 
 // `acl` is an element of CreateAcls or DeleteAcls, which differ in the name of `pattern_type`.

@@ -41,6 +41,13 @@ inline std::atomic<std::uint64_t>& ConnectionNumbers() {
   return newest;
 }
 
+// A digest of an OffsetCommit without a member, by which the audit log tells resets from progress.
+struct MemberlessCommit {
+  TimePoint time{};
+  std::size_t group_hash = 0, partitions_hash = 0;
+  std::uint64_t offset_sum = 0;
+};
+
 // What is known of a connection, and does not change once it is.
 struct ConnectionInfo {
   std::string listener;  // name of the listener that accepted it
@@ -59,6 +66,7 @@ struct ConnectionInfo {
   std::shared_ptr<ResponseAccount> response_account{};
   std::shared_ptr<ColdReads> cold_reads{};  // null until a fetch needs a disk
   std::uint64_t number = 0;                 // in the order of accept; 0 within the process
+  MemberlessCommit last_commit{};
 };
 
 enum class RequestOrigin {

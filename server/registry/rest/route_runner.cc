@@ -3,6 +3,10 @@
 
 #include <utility>
 
+#include <glog/logging.h>
+
+#include "protocol/base/text.h"
+#include "server/base/text.h"
 #include "server/registry/rest/http_conventions.h"
 #include "server/registry/service/schema_registry.h"
 #include "server/registry/store/subject.h"
@@ -48,13 +52,32 @@ Outcome<Reply> ReadDespite(const Error& error, server::SchemaRegistry& store,
   return StoreFailure(error);
 }
 
+// A registration is its own record in the topic. The other writes delete or reconfigure.
+void LogRegistryChange(const server::HttpRequest& request, const Reply& reply,
+                       const Status& written) {
+  const std::string& user = request.caller.user;
+  const auto deletes = request.target.query.find("permanent");
+  LOG(INFO) << "schema registry changed method=" << request.method << " path=/"
+            << Join(request.target.segments, "/", server::Quotable)
+            << (deletes != request.target.query.end()
+                    ? " permanent=" + server::Quotable(deletes->second)
+                    : "")
+            << " result=" << server::Quotable(reply.body) << (written ? "" : " outcome=unknown")
+            << " by=User:" << (user.empty() ? "ANONYMOUS" : server::Quotable(user))
+            << " from=" << request.peer.host;
+}
+
 Outcome<Reply> RunWrite(server::SchemaRegistry& store, const RestRoute& route,
-                        const Attempt& attempt) {
+                        const server::HttpRequest& request, const Attempt& attempt) {
   Outcome<Reply> reply;
+  bool has_records = false;
   const Status written = store.Write([&](const State& state) {
     reply = attempt(state);
+    has_records = reply && !reply->records.empty();
     return reply ? std::move(reply->records) : std::vector<StoreRecord>();
   });
+  if (has_records && route.operation != AclOperation::kWrite)
+    LogRegistryChange(request, *reply, written);
   if (written) return reply;
   // Serializers register their schema at each start, and mostly it is there.
   if (route.operation == AclOperation::kWrite) return ReadDespite(written.error(), store, attempt);
@@ -76,7 +99,7 @@ bool AsksForFormat(const server::HttpRequest& request) {
 
 Outcome<Reply> RunOnStore(server::SchemaRegistry& store, const RestRoute& route,
                           const server::HttpRequest& request, const Attempt& attempt) {
-  if (route.use == StoreUse::kWrite) return RunWrite(store, route, attempt);
+  if (route.use == StoreUse::kWrite) return RunWrite(store, route, request, attempt);
   // TryKnownRoute has tried those without a format.
   if (route.use == StoreUse::kReadKnown && AsksForFormat(request) &&
       MayReadWithoutCatchUp(store, request)) {
