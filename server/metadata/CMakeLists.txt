@@ -20,3 +20,7 @@ gneiss_test(image_test
   SOURCES metadata_fold_test.cc metadata_records_test.cc recovery_plan_test.cc
           striped_placement_test.cc
   DEPS gneiss_server)
+
+# Shared by the console and the tools.
+gneiss_library(gneiss_cluster_state COLD SOURCES cluster_state.cc DEPS gneiss_base gneiss_messages)
+target_link_libraries(gneiss_server PUBLIC gneiss_cluster_state)

@@ -33,7 +33,7 @@ gneiss_library(gneiss_cluster_tool COLD
     replica_verifier.cc backup_calls.cc backup_tool.cc backup_undo.cc backup_replace.cc
     cluster_migration.cc
     migration_plan.cc
-  DEPS gneiss_kafka_tools gneiss_backup_report)
+  DEPS gneiss_kafka_tools gneiss_backup_report gneiss_cluster_state)
 gneiss_test(cluster_tool_test SOURCES cluster_health_test.cc migration_plan_test.cc
   replica_plans_test.cc
   DEPS gneiss_cluster_tool)

@@ -10,14 +10,12 @@
 // Pure checks of a cluster's state.
 namespace gneiss::tools {
 
-// A phrase, and the partitions or nodes to which it applies.
-using Findings = std::map<std::string, std::vector<std::string>>;
+using health::Findings;
+using health::FindProblems;
+using health::LivenessText;
+
 // A line for each phrase, with the first few names.
 std::string FindingsText(const Findings& findings, std::size_t names_max = 8);
-
-std::string LivenessText(Liveness liveness);
-
-Findings FindProblems(const ClusterState& state, const ControllerQuorum& quorum);
 
 // Partitions with no more replicas than min.insync.replicas survive no stop at all.
 enum class Unreplicated { kProtect, kIgnore };

@@ -21,9 +21,6 @@ namespace {
 constexpr std::chrono::milliseconds kReconnectTime{200};
 // Kafka's voters fetch twice a second.
 constexpr std::chrono::seconds kVoterSilenceMax{2};
-// With less free space than this, or than an eighth of the volume, a broker refuses records. It
-// resumes with a quarter more.
-constexpr std::int64_t kBrokerFreeBytesMin = 512 << 20;
 
 // Metadata for a name is denied even if there is no such topic. So if it is allowed for a name of
 // each ACL pattern, and for one that has no ACL, then no topic is hidden.
@@ -78,15 +75,16 @@ std::map<TopicPartition, PartitionState> ReadReplicas(Cluster& cluster,
 void AddLogDir(const protocol::DescribeLogDirsResponse::DescribeLogDirsResult& directory,
                std::int32_t id, ClusterState& state) {
   BrokerState& broker = state.brokers.at(id);
-  const std::int64_t limit = std::min(kBrokerFreeBytesMin, directory.total_bytes / 8);
-  const bool is_full = directory.usable_bytes >= 0 && directory.usable_bytes < limit + limit / 4;
-  if (is_full) broker.excess_bytes += 2 * limit - directory.usable_bytes;
+  const std::int64_t excess = health::ExcessBytes(directory.total_bytes, directory.usable_bytes);
+  const bool is_full = excess > 0;
+  broker.excess_bytes += excess;
   if (directory.error_code != 0) broker.offline_dirs.push_back(directory.log_dir);
   if (directory.error_code != 0 || directory.is_cordoned) {
     broker.free_bytes = broker.free_bytes.value_or(0);
   } else if (directory.usable_bytes >= 0) {
     broker.free_bytes = broker.free_bytes.value_or(0) + directory.usable_bytes;
-    broker.reserved_bytes = broker.reserved_bytes.value_or(0) + 2 * limit;
+    broker.reserved_bytes =
+        broker.reserved_bytes.value_or(0) + health::ReservedBytes(directory.total_bytes);
   }
   for (const auto& topic : directory.topics) {
     for (const auto& log : topic.partitions) {

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "protocol/base/uuid.h"
+#include "server/metadata/cluster_state.h"
 #include "server/net/client/calls/list_offsets.h"
 #include "server/tools/cluster.h"
 #include "server/tools/failure.h"
@@ -21,14 +22,7 @@ namespace gneiss::tools {
 
 // What several tools ask of a cluster about topics, partitions and offsets.
 
-struct TopicPartition {
-  std::string topic;
-  std::int32_t partition = 0;
-
-  auto operator<=>(const TopicPartition&) const = default;
-  std::string ToString() const { return topic + "-" + std::to_string(partition); }
-  gneiss::TopicPartition ForCall() const { return {topic, PartitionId(partition)}; }
-};
+using TopicPartition = health::PartitionName;
 
 struct Partition {
   std::int32_t index = 0;
