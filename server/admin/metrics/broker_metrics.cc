@@ -114,9 +114,10 @@ void BrokerMetrics::AddGroups(MetricFamilies& out) const {
   std::ranges::sort(metrics.groups, {}, &GroupMetrics::group);
   const auto shown = std::span<const GroupMetrics>(metrics.groups)
                          .first(std::min(metrics.groups.size(), limits::kMetricGroupsMax));
-  const GroupLag lag = ReadGroupLag(parts_.groups, parts_.partitions, parts_.clock, shown,
-                                    {.partitions_max = limits::kMetricGroupPartitionsMax,
-                                     .read_time_max = limits::kMetricLagReadMax});
+  GroupLag lag = ReadGroupLag(parts_.groups, parts_.partitions, parts_.clock, shown,
+                              {.partitions_max = limits::kMetricGroupPartitionsMax,
+                               .read_time_max = limits::kMetricLagReadMax});
+  AddRemoteLag(parts_.share_lag, limits::kMetricLagReadMax, lag);
   AddGroupMetrics(metrics, shown, lag, out);
   AddShareMetrics(parts_, shown, out);
 }

@@ -2,10 +2,13 @@
 #include "server/admin/metrics/group_lag.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "server/coordinator/group/group_coordinator.h"
+#include "server/metadata/metadata_source.h"
 #include "server/replica/partitions/partition_table.h"
+#include "server/share/lag/leader_offsets.h"
 
 namespace gneiss::server {
 
@@ -62,6 +65,28 @@ GroupLag ReadGroupLag(const GroupCoordinator& coordinator, const PartitionTable&
   }
   lag.unread = reader.unread();
   return lag;
+}
+
+void AddRemoteLag(const ShareLagSources& sources, std::chrono::milliseconds timeout,
+                  GroupLag& lag) {
+  const MetadataImagePtr image = sources.metadata.image();
+  std::vector<LeaderOffsetQuery> queries;
+  std::vector<PartitionLag*> rows;
+  for (PartitionLag& row : lag.partitions) {
+    const auto topic = row.records ? nullptr : image->FindTopic(row.tp.topic);
+    if (topic == nullptr) continue;
+    queries.push_back({topic->id, row.tp.partition});
+    rows.push_back(&row);
+  }
+  if (queries.empty()) return;
+  const auto ends = AwaitResults<LeaderOffset>(Clock::System().Now() + timeout, [&](auto done) {
+    ListLeaderOffsets(sources, queries, std::move(done));
+  });
+  for (const auto& [row, end] : std::views::zip(rows, ends)) {
+    if (end.value_or(-1) < 0) continue;
+    row->records = std::max<std::int64_t>(0, *end - row->committed.value());
+    if (row->records == 0) row->seconds = 0;
+  }
 }
 
 }  // namespace gneiss::server

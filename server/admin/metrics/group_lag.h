@@ -18,6 +18,7 @@ namespace gneiss::server {
 
 class GroupCoordinator;
 class PartitionTable;
+struct ShareLagSources;
 
 // Of the batch that contains `offset`, or of the next one. Not for event loops.
 std::optional<records::BatchHeader> ReadBatchHeader(const engine::PartitionLog& log, Offset offset,
@@ -45,7 +46,7 @@ struct PartitionLag {
   std::string group;
   TopicPartition tp;
   Offset committed;
-  // From the committed offset to the high watermark. No value without a replica on this broker.
+  // From the committed offset to the high watermark. No value if that is unknown.
   std::optional<std::int64_t> records;
   // The age of the first record that is not consumed, by its own timestamp; 0 when there is none.
   // Without a value: not read, see GroupLag::unread, or the record has no timestamp.
@@ -68,5 +69,7 @@ struct GroupLagLimits {
 GroupLag ReadGroupLag(const GroupCoordinator& coordinator, const PartitionTable& partitions,
                       Clock& clock, std::span<const GroupMetrics> groups,
                       const GroupLagLimits& limits);
+// Adds the records of partitions without a replica here, by asking their leaders. Blocks.
+void AddRemoteLag(const ShareLagSources& sources, std::chrono::milliseconds timeout, GroupLag& lag);
 
 }  // namespace gneiss::server

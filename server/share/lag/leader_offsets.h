@@ -4,8 +4,11 @@
 #include <cstdint>
 #include <expected>
 #include <functional>
+#include <future>
+#include <memory>
 #include <vector>
 
+#include "protocol/base/clock.h"
 #include "server/share/lag/share_lag.h"
 
 namespace gneiss::server {
@@ -30,5 +33,15 @@ using LeaderOffsetsDone = std::move_only_function<void(std::vector<LeaderOffset>
 // order of `queries`, on any thread, possibly before this returns.
 void ListLeaderOffsets(const ShareLagSources& sources,
                        const std::vector<LeaderOffsetQuery>& queries, LeaderOffsetsDone done);
+
+// Blocks for the results that `start` passes to its callback. Empty at the deadline.
+template <class Item, class Start>
+std::vector<Item> AwaitResults(TimePoint deadline, Start start) {
+  const auto promise = std::make_shared<std::promise<std::vector<Item>>>();
+  auto future = promise->get_future();
+  start([promise](std::vector<Item> items) { promise->set_value(std::move(items)); });
+  if (future.wait_for(deadline - Clock::System().Now()) != std::future_status::ready) return {};
+  return future.get();
+}
 
 }  // namespace gneiss::server

@@ -2,8 +2,6 @@
 #include "server/share/lag/share_backlog.h"
 
 #include <algorithm>
-#include <future>
-#include <memory>
 #include <utility>
 
 #include "protocol/base/clock.h"
@@ -13,16 +11,6 @@
 
 namespace gneiss::server {
 namespace {
-
-// Empty at the deadline.
-template <class Item, class Start>
-std::vector<Item> AwaitShareResults(TimePoint deadline, Start start) {
-  const auto promise = std::make_shared<std::promise<std::vector<Item>>>();
-  auto future = promise->get_future();
-  start([promise](std::vector<Item> items) { promise->set_value(std::move(items)); });
-  if (future.wait_for(deadline - Clock::System().Now()) != std::future_status::ready) return {};
-  return future.get();
-}
 
 TimestampMs ShareResetTimestamp(const SharePartitionConfig& config, TimestampMs now) {
   if (config.offset_reset == ShareOffsetReset::kLatest) return LeaderOffsetQuery::kLatest;
@@ -45,7 +33,7 @@ std::vector<std::optional<ShareBacklog>> ReadShareBacklogs(
     const std::vector<SharePartitionKey>& keys, std::chrono::milliseconds timeout) {
   if (keys.empty()) return {};
   const TimePoint deadline = Clock::System().Now() + timeout;
-  const auto lags = AwaitShareResults<ShareLag>(
+  const auto lags = AwaitResults<ShareLag>(
       deadline, [&](auto done) { ReadShareLags(sources, keys, std::move(done)); });
 
   const MetadataImagePtr image = sources.metadata.image();
@@ -57,7 +45,7 @@ std::vector<std::optional<ShareBacklog>> ReadShareBacklogs(
     queries.back().timestamp =
         ShareResetTimestamp(ResolveSharePartitionConfig(config, *image, keys[i].group_id), now);
   }
-  const auto lowest = AwaitShareResults<LeaderOffset>(
+  const auto lowest = AwaitResults<LeaderOffset>(
       deadline, [&](auto done) { ListLeaderOffsets(sources, queries, std::move(done)); });
 
   std::vector<std::optional<ShareBacklog>> backlogs(keys.size());
