@@ -57,6 +57,10 @@ class AuditLogTest(ConsoleCase):
         )
         self.expect("records deleted partition=t-0 before_offset=1 by=User:admin")
         self.assertEqual(self.changes()[:-1], before)
+        self.tool(
+            "consumer-groups --reset-offsets --group 'a by=b' --topic t:0 --to-latest --execute"
+        )
+        self.expect(r"offsets reset group=a\\x20by=b offsets=t-0:1 by=User:ANONYMOUS")
         self.api("/groups/g/delete", {"confirm": "g"}, "admin")
         self.expect("group deletion group=g by=User:admin")
         self.api("/topics/t/delete", {"confirm": "t"}, "admin")

@@ -74,8 +74,8 @@ boost::asio::awaitable<BackupHandler::Response> BackupHandler::Handle(RequestCon
   if ((takes_back || action == BackupAction::kRestoreOffsets) && request.job == 0 &&
       response.error_code == 0) {
     LogChange(ctx, takes_back ? "backup taken back" : "offsets restored",
-              "topics=" + Join(request.topics, ",", Quotable) +
-                  " groups=" + Join(request.groups, ",", Quotable));
+              "topics=" + Join(request.topics, ",", FieldText) +
+                  " groups=" + Join(request.groups, ",", FieldText));
   }
   co_return is_broker ? std::move(response)
                       : WhatMayBeSeen(access, request.topics.empty(), std::move(response));

@@ -68,7 +68,7 @@ asio::awaitable<OffsetCommitHandler::Response> OffsetCommitHandler::Handle(Reque
   if (group != kUpstreamGroup) WarnOfLocalRequest(ctx, Request::kName);
   std::string reset;
   if (request.member_id.empty()) reset = DescribeOffsetReset(ctx, group, split.items);
-  if (!reset.empty()) reset = "group=" + Quotable(group) + " offsets=" + reset;
+  if (!reset.empty()) reset = "group=" + FieldText(group) + " offsets=" + reset;
   CommitRequest commit = ToCommit(std::move(request), ctx.version());
   commit.items = std::move(split.items);
   auto start = [&groups = ctx.broker().groups(), group = std::move(group),
@@ -77,10 +77,14 @@ asio::awaitable<OffsetCommitHandler::Response> OffsetCommitHandler::Handle(Reque
   };
   const auto errors = co_await AwaitCallback<std::vector<ErrorCode>>(std::move(start));
   split.AnswerEach(errors);
-  if (!reset.empty() && std::ranges::contains(errors, ErrorCode::kNone)) {
-    LogChange(ctx, "offsets reset", reset);
-  } else if (!reset.empty()) {
-    ctx.mutable_connection().last_commit = {};  // the retry is logged
+  if (reset.empty()) co_return std::move(split.response);
+  const auto refused = std::ssize(errors) - std::ranges::count(errors, ErrorCode::kNone);
+  if (refused > 0) ctx.mutable_connection().last_commit = {};  // the retry is logged
+  if (std::ranges::contains(errors, ErrorCode::kCoordinatorNotAvailable)) {
+    LogChange(ctx, "offsets reset", reset + " outcome=unknown");
+  } else if (refused < std::ssize(errors)) {
+    LogChange(ctx, "offsets reset",
+              reset + (refused > 0 ? " refused=" + std::to_string(refused) : ""));
   }
   co_return std::move(split.response);
 }

@@ -16,7 +16,7 @@ namespace {
 using AuditedPartition = std::pair<std::string_view, std::int32_t>;
 
 std::string PartitionField(const AuditedPartition& key) {
-  return std::format("partition={}-{}", Quotable(key.first), key.second);
+  return std::format("partition={}-{}", FieldText(key.first), key.second);
 }
 
 void LogOutcome(const RequestContext& ctx, std::int16_t error_code, std::string_view event,
@@ -45,7 +45,7 @@ std::string_view AuditedKindOf(std::int8_t resource_type) {
 
 template <class Config>
 std::string ConfigChangeText(const Config& config) {
-  const std::string name = Quotable(config.name), value = Quotable(config.value.value_or(""));
+  const std::string name = FieldText(config.name), value = FieldText(config.value.value_or(""));
   if constexpr (requires { config.config_operation; }) {
     constexpr std::int8_t kDelete = 1, kAppend = 2, kSubtract = 3;
     if (config.config_operation == kDelete) return name + "=(removed)";
@@ -68,7 +68,7 @@ void LogConfigChanges(const RequestContext& ctx, const Request& request, const R
     const std::string_view kind = AuditedKindOf(one.resource_type);
     if (kind.empty()) continue;
     LogOutcome(ctx, one.error_code, std::format("{} configs {}", kind, verb),
-               std::format("{}={} {}", kind, Quotable(one.resource_name),
+               std::format("{}={} {}", kind, FieldText(one.resource_name),
                            changes[{one.resource_type, one.resource_name}]));
   }
 }
@@ -79,7 +79,7 @@ void LogChanges(const RequestContext& ctx, const protocol::DeleteTopicsRequest& 
                 const protocol::DeleteTopicsResponse& response) {
   for (const auto& one : response.responses) {
     LogOutcome(ctx, one.error_code, "topic deletion",
-               "topic=" + Quotable(one.name.value_or("")) +
+               "topic=" + FieldText(one.name.value_or("")) +
                    (one.topic_id.IsZero() ? "" : " id=" + one.topic_id.ToString()));
   }
 }
@@ -107,19 +107,19 @@ void LogChanges(const RequestContext& ctx, const protocol::CreatePartitionsReque
   for (const auto& topic : request.topics) counts[topic.name] = topic.count;
   for (const auto& one : response.results) {
     LogOutcome(ctx, one.error_code, "partitions added",
-               std::format("topic={} total={}", Quotable(one.name), counts[one.name]));
+               std::format("topic={} total={}", FieldText(one.name), counts[one.name]));
   }
 }
 
 void LogChanges(const RequestContext& ctx, const protocol::DeleteGroupsRequest& /*request*/,
                 const protocol::DeleteGroupsResponse& response) {
   for (const auto& one : response.results)
-    LogOutcome(ctx, one.error_code, "group deletion", "group=" + Quotable(one.group_id));
+    LogOutcome(ctx, one.error_code, "group deletion", "group=" + FieldText(one.group_id));
 }
 
 void LogChanges(const RequestContext& ctx, const protocol::OffsetDeleteRequest& request,
                 const protocol::OffsetDeleteResponse& response) {
-  const std::string group = "group=" + Quotable(request.group_id);
+  const std::string group = "group=" + FieldText(request.group_id);
   if (response.error_code != 0) LogOutcome(ctx, response.error_code, "offsets deleted", group);
   for (const auto& topic : response.topics) {
     for (const auto& one : topic.partitions) {
@@ -131,12 +131,12 @@ void LogChanges(const RequestContext& ctx, const protocol::OffsetDeleteRequest& 
 
 void LogChanges(const RequestContext& ctx, const protocol::AlterShareGroupOffsetsRequest& request,
                 const protocol::AlterShareGroupOffsetsResponse& response) {
-  const std::string group = "group=" + Quotable(request.group_id);
+  const std::string group = "group=" + FieldText(request.group_id);
   if (response.error_code != 0) LogOutcome(ctx, response.error_code, "offsets reset", group);
   for (const auto& [asked, topic] : std::views::zip(request.topics, response.responses)) {
     for (const auto& [wish, one] : std::views::zip(asked.partitions, topic.partitions)) {
       LogOutcome(ctx, one.error_code, "offsets reset",
-                 std::format("{} offsets={}-{}:{}", group, Quotable(topic.topic_name),
+                 std::format("{} offsets={}-{}:{}", group, FieldText(topic.topic_name),
                              one.partition_index, wish.start_offset));
     }
   }
@@ -144,11 +144,11 @@ void LogChanges(const RequestContext& ctx, const protocol::AlterShareGroupOffset
 
 void LogChanges(const RequestContext& ctx, const protocol::DeleteShareGroupOffsetsRequest& request,
                 const protocol::DeleteShareGroupOffsetsResponse& response) {
-  const std::string group = "group=" + Quotable(request.group_id);
+  const std::string group = "group=" + FieldText(request.group_id);
   if (response.error_code != 0) LogOutcome(ctx, response.error_code, "offsets deleted", group);
   for (const auto& one : response.responses) {
     LogOutcome(ctx, one.error_code, "offsets deleted",
-               group + " topic=" + Quotable(one.topic_name));
+               group + " topic=" + FieldText(one.topic_name));
   }
 }
 
@@ -158,13 +158,14 @@ void LogChanges(const RequestContext& ctx, const protocol::AlterClientQuotasRequ
   const auto name_of = [](const auto& entry) {
     std::set<std::string> parts;
     for (const auto& one : entry.entity)
-      parts.insert(Quotable(one.entity_type) + ":" + Quotable(one.entity_name.value_or("default")));
+      parts.insert(FieldText(one.entity_type) + ":" +
+                   FieldText(one.entity_name.value_or("default")));
     return Join(parts, ",");
   };
   std::map<std::string, std::string> changes;
   for (const auto& entry : request.entries) {
     changes[name_of(entry)] = Join(entry.ops, ",", [](const auto& op) {
-      return Quotable(op.key) + "=" + (op.remove ? "(removed)" : std::format("{}", op.value));
+      return FieldText(op.key) + "=" + (op.remove ? "(removed)" : std::format("{}", op.value));
     });
   }
   for (const auto& one : response.entries) {
@@ -205,7 +206,7 @@ void LogChanges(const RequestContext& ctx, const protocol::AlterReplicaLogDirsRe
     for (const auto& one : topic.partitions) {
       const AuditedPartition key{topic.topic_name, one.partition_index};
       LogOutcome(ctx, one.error_code, "replica move requested",
-                 PartitionField(key) + " log_dir=" + Quotable(paths[key]));
+                 PartitionField(key) + " log_dir=" + FieldText(paths[key]));
     }
   }
 }
@@ -229,7 +230,7 @@ void LogChanges(const RequestContext& ctx, const protocol::UpdateFeaturesRequest
   for (const auto& one : request.feature_updates) {
     LogOutcome(ctx, codes.try_emplace(one.feature, response.error_code).first->second,
                "feature updated",
-               std::format("feature={} level={}", Quotable(one.feature), one.max_version_level));
+               std::format("feature={} level={}", FieldText(one.feature), one.max_version_level));
   }
 }
 
@@ -276,9 +277,11 @@ std::string DescribeOffsetReset(RequestContext& ctx, const std::string& group,
     now.offset_sum += static_cast<std::uint64_t>(item.offset.value());
   }
   const MemberlessCommit last = std::exchange(ctx.mutable_connection().last_commit, now);
-  const bool rewinds =
-      now.partitions_hash == last.partitions_hash && now.offset_sum < last.offset_sum;
-  if (now.group_hash == last.group_hash && now.time - last.time < kCommitIntervalMax && !rewinds)
+  // Consumers send the leader epoch if they know it, and may commit only what has changed.
+  const bool advances = now.partitions_hash == last.partitions_hash
+                            ? now.offset_sum >= last.offset_sum
+                            : items.front().leader_epoch != kNoLeaderEpoch;
+  if (now.group_hash == last.group_hash && now.time - last.time < kCommitIntervalMax && advances)
     return {};
   return Join(items, ",", [](const CommitItem& item) {
     return std::format("{}:{}", item.tp.ToString(), item.offset.value());

@@ -55,14 +55,16 @@ Outcome<Reply> ReadDespite(const Error& error, server::SchemaRegistry& store,
 // A registration is its own record in the topic. The other writes delete or reconfigure.
 void LogRegistryChange(const server::HttpRequest& request, const Reply& reply,
                        const Status& written) {
+  const auto field = [](std::string_view text) {  // with a space it could forge another field
+    const std::string quotable = server::Quotable(text);
+    return Join(Split(quotable, ' '), "\\x20");
+  };
   const std::string& user = request.caller.user;
   const auto deletes = request.target.query.find("permanent");
   LOG(INFO) << "schema registry changed method=" << request.method << " path=/"
-            << Join(request.target.segments, "/", server::Quotable)
-            << (deletes != request.target.query.end()
-                    ? " permanent=" + server::Quotable(deletes->second)
-                    : "")
-            << " result=" << server::Quotable(reply.body) << (written ? "" : " outcome=unknown")
+            << Join(request.target.segments, "/", field)
+            << (deletes != request.target.query.end() ? " permanent=" + field(deletes->second) : "")
+            << " result=" << field(reply.body) << (written ? "" : " outcome=unknown")
             << " by=User:" << (user.empty() ? "ANONYMOUS" : server::Quotable(user))
             << " from=" << request.peer.host;
 }
