@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the console shows of a record can be searched, looked up and produced."""
 
+import functools
 import json
 import struct
 from typing import Any
@@ -181,12 +182,11 @@ class FormatsTest(ConsoleCase):
         producer.begin_transaction()
         producer.produce("t", "open", "a")
         producer.flush(DEADLINE_SECONDS)
-        self.assertEqual(self.found(key="a", key_index="true", limit="1"), [0, 2, 8])
-        self.assertEqual(
-            self.found(key="a", key_index="true", limit="1", direction="backward"), [8, 2, 0]
-        )
+        found = functools.partial(self.found, key="a", isolation="read_uncommitted")
+        self.assertEqual(found(key_index="true", limit="1"), [0, 2, 8])
+        self.assertEqual(found(key_index="true", limit="1", direction="backward"), [8, 2, 0])
         producer.abort_transaction(DEADLINE_SECONDS)
-        self.assertEqual(self.found(key="a"), [0, 2, 8])
+        self.assertEqual(found(), [0, 2, 8])
         state = self.records("__transaction_state", "")[0]["value"]
         self.assertEqual((state["format"], state["decoded"]["format"]), ("hex", "json"))
 

@@ -93,16 +93,17 @@ class RecordsTest(ConsoleCase):
             producer.produce("t", "v")
             producer.flush(DEADLINE_SECONDS)
             end(DEADLINE_SECONDS)
-        records = self.read()
+        every = "isolation=read_uncommitted"
+        records = self.read(every)
         self.assertEqual(
             [record["control"] or record["transaction"] for record in records],
             ["aborted", "abort", "committed", "commit", "unstable"],
         )
         self.assertEqual(records[0]["producer"]["sequence"], 0)
-        self.assertEqual(self.read("limit=1"), records)
-        self.assertEqual(self.read("direction=backward"), records[::-1])
-        self.assertEqual(self.read("direction=backward&limit=1"), records[::-1])
-        self.assertEqual(self.offsets("isolation=read_committed"), [2])
+        self.assertEqual(self.read(f"{every}&limit=1"), records)
+        self.assertEqual(self.read(f"{every}&direction=backward"), records[::-1])
+        self.assertEqual(self.read(f"{every}&direction=backward&limit=1"), records[::-1])
+        self.assertEqual(self.offsets("format=auto"), [2])
 
     def test_keys_are_partitioned_by_murmur2(self) -> None:
         self.start_with_topic(7)

@@ -57,21 +57,25 @@ class Console::GuardedRoutes final : public ConsoleRoutes {
   GuardedRoutes(const Console& owner, RouteTable& table) : owner_(owner), table_(table) {}
 
   void Get(std::string path, ConsoleHandler handler) override {
-    Add(std::move(path), std::nullopt, std::move(handler));
+    Add("GET", std::move(path), std::nullopt, std::move(handler));
+  }
+  void Query(std::string path, ConsoleHandler handler) override {
+    Add("POST", std::move(path), std::nullopt, std::move(handler));
   }
   void Post(std::string path, ConsoleAction action, ConsoleHandler handler) override {
-    Add(std::move(path), action, std::move(handler));
+    Add("POST", std::move(path), action, std::move(handler));
   }
 
  private:
-  void Add(std::string path, std::optional<ConsoleAction> action, ConsoleHandler handler) {
-    table_.Add({.method = action ? "POST" : "GET",
+  void Add(const std::string& method, std::string path, std::optional<ConsoleAction> action,
+           ConsoleHandler handler) {
+    table_.Add({.method = method,
                 .path = std::move(path),
                 .origins = {OriginPolicy::Pages::kSameOrigin, owner_.guard_.hosts()},
                 .permission =
                     HttpPermission::CheckedBy(std::bind_front(&Console::DenialOf, &owner_, action)),
                 .handler = std::bind_front(&Console::Serve, &owner_, std::move(handler)),
-                .body_bytes_max = action ? kConsoleBodyBytesMax : 0,
+                .body_bytes_max = method == "POST" ? kConsoleBodyBytesMax : 0,
                 .is_interactive = true});
   }
 

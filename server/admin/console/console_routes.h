@@ -32,6 +32,8 @@ class ConsoleRoutes {
 
   // `path` as in HttpRoute.
   virtual void Get(std::string path, ConsoleHandler handler) = 0;
+  // A POST that only reads, for parameters that are too long for a URL.
+  virtual void Query(std::string path, ConsoleHandler handler) = 0;
   // Refused unless console.allow has `action`. The body is at most kConsoleBodyBytesMax.
   virtual void Post(std::string path, ConsoleAction action, ConsoleHandler handler) = 0;
 };

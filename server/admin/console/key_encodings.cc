@@ -139,7 +139,8 @@ void KeyEncodings::AddSchemasInUse(const TopicImage& topic) {
     if (key && key->text && key->parsed_schema) AddLike(topic, record, *key);
     return DecodedRecord();
   };
-  for (std::size_t i = 0; i < std::min(topic.partitions.size(), kQueryPartitionsMax); ++i)
+  constexpr std::size_t kSampledPartitionsMax = 100;
+  for (std::size_t i = 0; i < std::min(topic.partitions.size(), kSampledPartitionsMax); ++i)
     query.cursor[static_cast<std::int32_t>(i)].value = StartPosition::kLatestOffset;
   if (const auto page = ReadRecordPage(*request_, topic, std::move(query)); !page)
     status_ = std::unexpected(page.error());

@@ -28,9 +28,9 @@ Result<ScanOptions> ParseScanOptions(const HttpParameters& query) {
   ScanOptions options;
   GNEISS_ASSIGN_OR_RETURN(options.is_backward,
                           QueryChooses(query, "direction", "backward", "forward"));
-  GNEISS_ASSIGN_OR_RETURN(const bool is_committed,
-                          QueryChooses(query, "isolation", "read_committed", "read_uncommitted"));
-  if (is_committed) options.isolation = Isolation::kCommitted;
+  GNEISS_ASSIGN_OR_RETURN(const bool reads_all,
+                          QueryChooses(query, "isolation", "read_uncommitted", "read_committed"));
+  if (!reads_all) options.isolation = Isolation::kCommitted;
   GNEISS_ASSIGN_OR_RETURN(const auto limit, QueryInteger(query, "limit", {1, kQueryRecordsMax}));
   if (limit) options.limit = static_cast<std::size_t>(*limit);
   options.filter.contains = SearchFor(QueryText(query, "contains"));
@@ -77,12 +77,15 @@ Result<RecordCursor> ParseRecordCursor(std::string_view text) {
     const bool is_timestamp = position.starts_with('t');
     if (is_timestamp) position.remove_prefix(1);
     const auto partition = ParseNumber<std::int32_t>(index);
-    const std::int64_t value = ParseNumber<std::int64_t>(position).value_or(-1);
+    const std::size_t at = position.find('@');
+    const std::int64_t value = ParseNumber<std::int64_t>(position.substr(0, at)).value_or(-1);
     if (!partition || value < 0) {
       cursor.clear();
       break;
     }
     cursor[*partition] = {value, is_timestamp};
+    if (at != position.npos)
+      cursor[*partition].reached = ParseNumber<std::int64_t>(position.substr(at + 1));
   }
   if (cursor.empty()) return Fail(Errc::kInvalidArgument, "cursor must be that of a response");
   return cursor;
@@ -90,8 +93,9 @@ Result<RecordCursor> ParseRecordCursor(std::string_view text) {
 
 std::string FormatCursor(const RecordCursor& cursor) {
   return Join(cursor, ",", [](const RecordCursor::value_type& entry) {
-    return std::to_string(entry.first) + (entry.second.is_timestamp ? ":t" : ":") +
-           std::to_string(entry.second.value);
+    const auto& [value, is_timestamp, reached] = entry.second;
+    return std::to_string(entry.first) + (is_timestamp ? ":t" : ":") + std::to_string(value) +
+           (reached ? "@" + std::to_string(*reached) : "");
   });
 }
 

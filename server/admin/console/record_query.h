@@ -10,18 +10,18 @@
 // The parameters of GET /topics/T/records.
 namespace gneiss::server::console {
 
-inline constexpr std::size_t kQueryPartitionsMax = 100;
-
 struct StartPosition {
   static constexpr std::int64_t kLatestOffset = INT64_MAX;
 
   std::int64_t value = 0;
-  bool is_timestamp = false;  // otherwise an offset
+  bool is_timestamp = false;             // otherwise an offset
+  std::optional<TimestampMs> reached{};  // as in ScanPartition
 };
 
 using RecordCursor = std::map<std::int32_t, StartPosition>;  // by partition
 
-// "0:42,1:t1767225600000". A timestamp remains only while its partition is unavailable.
+// "0:42@1767225600000,1:t1767225600000", where @ gives `reached`. A start at a timestamp remains
+// only while its partition is unavailable.
 std::string FormatCursor(const RecordCursor& cursor);
 Result<RecordCursor> ParseRecordCursor(std::string_view text);
 

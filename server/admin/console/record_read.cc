@@ -33,7 +33,7 @@ class RecordPageReader {
   RecordPageReader(const ConsoleRequest& request, const TopicImage& topic, RecordQuery query)
       : request_(request), topic_(topic), query_(std::move(query)) {
     for (const auto& [index, start] : query_.cursor)
-      partitions_.push_back({.index = index, .listed = query_.offsets});
+      partitions_.push_back({.index = index, .listed = query_.offsets, .reached = start.reached});
   }
 
   Result<boost::json::object> Read() {
@@ -58,7 +58,7 @@ class RecordPageReader {
     if (result.records.empty() && std::ranges::all_of(partitions_, has_failed)) {
       return Fail(Errc::kInternal, *partitions_.front().error);
     }
-    if (remaining > 0 && Remaining() == remaining)
+    if (remaining > 0 && Remaining() == remaining && result.scanned == 0)
       throttle_ms_ = std::max(throttle_ms_, kBackoffMs);
     return ToJson(std::move(result));
   }
@@ -230,7 +230,10 @@ class RecordPageReader {
     boost::json::array described;
     for (const ScanPartition& one : partitions_) {
       const bool is_resolved = one.position >= 0;
-      if (is_resolved) next[one.index] = {.value = one.position};
+      const bool is_merged = partitions_.size() > 1 && one.Remaining(query_.options) > 0;
+      if (is_resolved)
+        next[one.index] = {.value = one.position,
+                           .reached = is_merged ? one.reached : std::nullopt};
       ends[one.index].value =
           is_resolved ? one.EndFor(query_.options.isolation) : StartPosition::kLatestOffset;
       described.emplace_back(boost::json::object{{"partition", one.index},
@@ -241,6 +244,8 @@ class RecordPageReader {
     }
     return {{"records", std::move(result.records)},
             {"partitions", std::move(described)},
+            {"topic_id", topic_.id.ToString()},
+            {"partition_count", topic_.partitions.size()},
             {"cursor", FormatCursor(next)},
             {"follow_cursor", FormatCursor(ends)},
             {"done", Remaining() == 0},
@@ -287,11 +292,6 @@ Result<boost::json::object> RetryKeyRead(const std::function<Result<boost::json:
 
 Result<boost::json::object> ReadRecordPage(const ConsoleRequest& request, const TopicImage& topic,
                                            RecordQuery query) {
-  if (query.cursor.size() > kQueryPartitionsMax) {
-    return Fail(Errc::kInvalidArgument,
-                "a request reads at most " + std::to_string(kQueryPartitionsMax) +
-                    " partitions; choose them with the parameter partition");
-  }
   if (!query.options.decoder)
     query.options.decoder = MakeRecordDecoder(request, topic.name, query.options.render);
   return RecordPageReader(request, topic, std::move(query)).Read();
@@ -299,9 +299,15 @@ Result<boost::json::object> ReadRecordPage(const ConsoleRequest& request, const 
 
 Result<boost::json::object> ReadTopicRecords(const ConsoleRequest& request,
                                              const TopicImage& topic) {
-  GNEISS_ASSIGN_OR_RETURN(RecordQuery query,
-                          ParseRecordQuery(request.http.target.query, topic.partitions.size()));
-  const HttpParameters& parameters = request.http.target.query;
+  HttpParameters parameters = request.http.target.query;
+  if (request.http.method == "POST") {
+    GNEISS_ASSIGN_OR_RETURN(auto body, ParseBody(request.http.body, {"cursor", "partition"}));
+    for (const auto& field : body) {
+      GNEISS_ASSIGN_OR_RETURN(const auto text, JsonString(field.value(), field.key()));
+      if (text) parameters[field.key()] = *text;
+    }
+  }
+  GNEISS_ASSIGN_OR_RETURN(RecordQuery query, ParseRecordQuery(parameters, topic.partitions.size()));
   query.uses_key_index = query.uses_key_index && parameters.contains("key") &&
                          HasKeyIndex(*request.broker.metadata().image(), topic.name);
   query.is_history = query.uses_key_index && query.options.isolation == Isolation::kCommitted &&

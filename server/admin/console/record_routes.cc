@@ -34,6 +34,9 @@ void AddRecordRoutes(ConsoleRoutes& routes) {
   routes.Get("/topics/{topic}/records", [](const ConsoleRequest& request) {
     return RespondForTopic(request, AclOperation::kRead, ReadTopicRecords);
   });
+  routes.Query("/topics/{topic}/records/search", [](const ConsoleRequest& request) {
+    return RespondForTopic(request, AclOperation::kRead, ReadTopicRecords);
+  });
   routes.Get("/topics/{topic}/keys/{key}", [](const ConsoleRequest& request) {
     return RespondForTopic(request, AclOperation::kRead, LookUpKey);
   });

@@ -4,7 +4,8 @@
 #include <algorithm>
 #include <chrono>
 #include <deque>
-#include <set>
+#include <queue>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -15,14 +16,14 @@ namespace {
 constexpr std::chrono::seconds kScanOvertimeMax{4};
 constexpr std::size_t kScanResponseBytesMax = 4 << 20;
 constexpr std::size_t kScanBatchBytesMax = 64 << 20;  // decompressed
-// Work is counted in bytes examined and shared evenly, so that no partition starves the others.
+// Work is counted in bytes examined. After a step, the partition that is furthest behind goes on.
 constexpr std::size_t kScanWorkMax = 32 << 20;
+constexpr std::size_t kScanWorkPerStep = 512 << 10;
 constexpr std::size_t kScanWorkPerFetch = 16 << 10;
 constexpr std::size_t kScanWorkPerRecord = 64;
 constexpr std::int64_t kScanWindowMax = std::int64_t{1} << 40;
 
 struct ScanMatch {
-  ScanPartition* partition;
   std::int64_t offset;
   TimestampMs timestamp;
   std::size_t bytes;
@@ -34,8 +35,8 @@ struct ScanPage {
   std::deque<ScanMatch> matches{};
   std::size_t bytes = 0;
 
-  bool IsFull(const ScanOptions& options) const {
-    return matches.size() >= options.limit || bytes >= kScanResponseBytesMax;
+  bool IsFull(std::size_t limit) const {
+    return matches.size() >= limit || bytes >= kScanResponseBytesMax;
   }
   void Add(ScanMatch match) {
     bytes += match.bytes;
@@ -87,32 +88,70 @@ struct ScanState {
   const FetchBatches& fetch;
   const Clock& clock;
   TimePoint deadline;
-  std::size_t work_per_partition;
+  std::size_t work = 0;
   std::int64_t scanned = 0;
+
+  bool IsOver() const { return work >= kScanWorkMax || clock.Now() >= deadline; }
 };
 
-// Collects up to a page of matches from one partition.
+// Finds the matches of one partition, step by step.
 class PartitionScanner {
  public:
-  PartitionScanner(ScanState& state, ScanPartition& partition)
-      : state_(state), options_(state.options), partition_(partition), start_(partition.position) {}
+  // The first step looks for `limit` matches, and each further one for twice as many.
+  PartitionScanner(ScanState& state, ScanPartition& partition, std::size_t limit)
+      : state_(state), options_(state.options), partition_(partition), limit_(limit) {}
 
-  ScanPage Run() {
-    const Status status = Scan();
-    if (!status) partition_.error = status.error().detail;
-    return std::move(page_);
+  bool has_match() const { return !page_.matches.empty(); }
+  bool is_done() const { return !has_match() && partition_.Remaining(options_) == 0; }
+  // The least comes first. A partition of which nothing is known comes before all others.
+  auto Rank() const {
+    const std::optional<TimestampMs> time =
+        has_match() ? std::optional(page_.matches.front().timestamp) : partition_.reached;
+    const TimestampMs known = time.value_or(0);
+    return std::tuple(time.has_value(), options_.is_backward ? ~known : known, partition_.index);
+  }
+
+  // False if the leader returned nothing, as when the caller is throttled.
+  bool Step() {
+    start_ = partition_.position;
+    work_ = 0;
+    page_ = {};
+    if (const Status status = Scan(); !status) partition_.error = status.error().detail;
+    fetched_ = {};
+    state_.work += work_;
+    limit_ = std::min(2 * limit_, options_.limit);
+    return has_match() || partition_.position != start_ || partition_.error;
+  }
+
+  ScanMatch TakeMatch() {
+    ScanMatch match = std::move(page_.matches.front());
+    page_.matches.pop_front();
+    return match;
+  }
+
+  // Leaves the matches that were not taken for the next scan, which will also reach any error.
+  void Rewind() {
+    if (!has_match()) return;
+    const ScanMatch& next = page_.matches.front();
+    partition_.position = options_.is_backward ? next.offset + 1 : next.offset;
+    partition_.reached = next.timestamp;
+    partition_.error.reset();
   }
 
  private:
   Status Scan() {
-    if (partition_.listed) return ReadListed(*partition_.listed);
-    return options_.is_backward ? Backward() : Forward();
+    if (!partition_.listed) return options_.is_backward ? Backward() : Forward();
+    const auto is_passed = [&](std::int64_t offset) {
+      return options_.is_backward ? offset >= start_ : offset < start_;
+    };
+    const std::vector<std::int64_t>& listed = *partition_.listed;
+    return ReadListed({std::ranges::find_if_not(listed, is_passed), listed.end()});
   }
 
   bool MustStop() const {
-    if (partition_.Remaining(options_) == 0 || page_.IsFull(options_)) return true;
+    if (partition_.Remaining(options_) == 0 || page_.IsFull(limit_)) return true;
     if (partition_.position == start_) return false;  // however slow, a scan makes progress
-    return work_ >= state_.work_per_partition || state_.clock.Now() >= state_.deadline;
+    return work_ >= kScanWorkPerStep || state_.IsOver();
   }
 
   // The batches are valid until the next fetch.
@@ -177,14 +216,13 @@ class PartitionScanner {
   // Fetch only reads forward, so this looks for a window below the position that one fetch covers.
   Status Backward() {
     const std::int64_t log_start = partition_.log_start_offset;
-    std::int64_t window = 1;  // always covered: progress even if a quota allows only one fetch
     while (!MustStop()) {
       const std::int64_t end = partition_.position;
-      const std::int64_t from = std::max(log_start, end - window);
+      const std::int64_t from = std::max(log_start, end - window_);
       GNEISS_ASSIGN_OR_RETURN(const auto batches, Read(from));
       if (batches.empty()) break;
       if (const std::int64_t reached = batches.back().next_offset(); reached < end) {
-        window = std::min(reached - from, (end - from) / 2);
+        window_ = std::min(reached - from, (end - from) / 2);
         continue;
       }
       std::int64_t bytes = 0;
@@ -196,7 +234,7 @@ class PartitionScanner {
         if (MustStop()) return {};
       }
       partition_.position = std::min(partition_.position, from);
-      window = NextWindow(end - partition_.position, bytes);
+      window_ = NextWindow(end - partition_.position, bytes);
     }
     return {};
   }
@@ -204,7 +242,7 @@ class PartitionScanner {
   // Grows from a page to three quarters of a fetch, judging by the last window.
   std::int64_t NextWindow(std::int64_t offsets, std::int64_t bytes) const {
     const std::int64_t fitting = offsets * kScanFetchBytes * 3 / 4 / (bytes + 1);
-    const std::int64_t wanted = std::max(static_cast<std::int64_t>(options_.limit), 4 * offsets);
+    const std::int64_t wanted = std::max(static_cast<std::int64_t>(limit_), 4 * offsets);
     return std::clamp<std::int64_t>(std::min(fitting, wanted), 1, kScanWindowMax);
   }
 
@@ -221,15 +259,19 @@ class PartitionScanner {
   Status Consume(const ScanBatch& batch, std::int64_t from, std::int64_t to) {
     if (IsHidden(batch)) {
       work_ += batch.view.bytes().size();
+      const records::BatchHeader& header = batch.view.header();
+      if (!header.is_control() && header.record_count > 0)
+        partition_.reached = header.max_timestamp;
     } else if (const Status added = AddMatches(batch, from, to); !added) {
       return Fail(added.error().code, "cannot read the batch at offsets " +
                                           std::to_string(batch.base_offset()) + " to " +
                                           std::to_string(batch.next_offset() - 1) + ": " +
                                           added.error().detail);
     }
-    if (page_.IsFull(options_)) {
+    if (page_.IsFull(limit_)) {
       from = page_.matches.back().offset;
       to = from + 1;
+      partition_.reached = page_.matches.back().timestamp;
     }
     partition_.position = options_.is_backward ? from : to;
     return {};
@@ -255,7 +297,8 @@ class PartitionScanner {
     GNEISS_ASSIGN_OR_RETURN(
         auto iterator,
         records::RecordIterator::Open(batch.view, {.decompressed_bytes_max = kScanBatchBytesMax}));
-    const std::size_t room = options_.limit - page_.matches.size();
+    const std::size_t room = limit_ - page_.matches.size();
+    bool is_first = true;
     std::deque<records::RecordView> found;
     while (options_.is_backward || found.size() < room) {
       GNEISS_ASSIGN_OR_RETURN(const auto record, iterator.Next());
@@ -263,15 +306,19 @@ class PartitionScanner {
       if (record->offset.value() < from) continue;
       work_ += RecordBytes(*record, kScanBatchBytesMax);
       ++state_.scanned;
+      // A record without a real timestamp says nothing about its neighbours.
+      const bool is_timed = record->timestamp > 0 || !partition_.reached;
+      if (is_timed && (std::exchange(is_first, false) || !options_.is_backward))
+        partition_.reached = record->timestamp;
       GNEISS_ASSIGN_OR_RETURN(const bool matches, Matches(batch, *record));
       if (matches) found.push_back(*record);
       if (found.size() > room) found.pop_front();
     }
     if (options_.is_backward) std::ranges::reverse(found);
     for (const records::RecordView& record : found) {
-      if (page_.IsFull(options_)) break;
+      if (page_.IsFull(limit_)) break;
       const DecodedRecord decoded = Decode(batch, record);
-      page_.Add({&partition_, record.offset.value(), record.timestamp,
+      page_.Add({record.offset.value(), record.timestamp,
                  RecordBytes(WithDecodedFields(record, decoded), options_.render.field_bytes_max),
                  RenderRecord(partition_.index, batch.view.header(), record, batch.outcome,
                               options_.render, decoded)});
@@ -282,39 +329,13 @@ class PartitionScanner {
   ScanState& state_;
   const ScanOptions& options_;
   ScanPartition& partition_;
-  const std::int64_t start_;
+  std::size_t limit_;
+  std::int64_t start_ = 0;   // of the step
+  std::int64_t window_ = 1;  // always covered: progress even if a quota allows only one fetch
   FetchedBatches fetched_;
-  std::size_t work_ = 0;
+  std::size_t work_ = 0;  // of the step
   ScanPage page_;
 };
-
-// Leaves a match for the next scan, which will also reach any error beyond it.
-void RewindToMatch(const ScanMatch& match, const ScanOptions& options) {
-  std::int64_t& position = match.partition->position;
-  position =
-      options.is_backward ? std::max(position, match.offset + 1) : std::min(position, match.offset);
-  match.partition->error.reset();
-}
-
-// Not std::merge: timestamps need not ascend, and each partition must stay in offset order.
-ScanPage MergeScanPages(ScanPage first, ScanPage second, const ScanOptions& options) {
-  const auto second_is_next = [&] {
-    if (first.matches.empty() || second.matches.empty()) return first.matches.empty();
-    const auto order = second.matches.front().timestamp <=> first.matches.front().timestamp;
-    return options.is_backward ? std::is_gt(order) : std::is_lt(order);
-  };
-  ScanPage merged;
-  while (!first.matches.empty() || !second.matches.empty()) {
-    std::deque<ScanMatch>& source = second_is_next() ? second.matches : first.matches;
-    if (merged.IsFull(options)) {
-      RewindToMatch(source.front(), options);
-    } else {
-      merged.Add(std::move(source.front()));
-    }
-    source.pop_front();
-  }
-  return merged;
-}
 
 }  // namespace
 
@@ -326,18 +347,29 @@ std::int64_t ScanPartition::Remaining(const ScanOptions& options) const {
 
 ScanResult ScanRecords(std::span<ScanPartition> partitions, const ScanOptions& options,
                        const FetchBatches& fetch, const Clock& clock) {
-  std::vector<ScanPartition*> unfinished;
+  ScanState state{options, fetch, clock, clock.Now() + kScanTimeMax};
+  const auto unfinished = std::ranges::count_if(
+      partitions, [&](const ScanPartition& one) { return one.Remaining(options) > 0; });
+  std::deque<PartitionScanner> scanners;
+  const auto is_later = [](const auto* a, const auto* b) { return a->Rank() > b->Rank(); };
+  std::priority_queue<PartitionScanner*, std::vector<PartitionScanner*>, decltype(is_later)> queue;
   for (ScanPartition& partition : partitions) {
-    if (partition.Remaining(options) > 0) unfinished.push_back(&partition);
+    if (partition.Remaining(options) == 0) continue;
+    const std::size_t share = options.limit / static_cast<std::size_t>(unfinished);
+    queue.push(&scanners.emplace_back(state, partition, std::max<std::size_t>(share, 1)));
   }
-  if (unfinished.empty()) return {};
-  ScanState state{options, fetch, clock, clock.Now() + kScanTimeMax,
-                  kScanWorkMax / unfinished.size()};
   ScanPage page;
-  for (ScanPartition* partition : unfinished) {
-    page = MergeScanPages(std::move(page), PartitionScanner(state, *partition).Run(), options);
-    if (clock.Now() >= state.deadline) break;
+  while (!queue.empty() && !page.IsFull(options.limit)) {
+    PartitionScanner* const next = queue.top();
+    queue.pop();
+    if (next->has_match()) {
+      page.Add(next->TakeMatch());
+    } else if ((state.work > 0 && state.IsOver()) || !next->Step()) {
+      break;
+    }
+    if (!next->is_done()) queue.push(next);
   }
+  std::ranges::for_each(scanners, &PartitionScanner::Rewind);
   ScanResult result{.scanned = state.scanned};
   for (ScanMatch& match : page.matches) result.records.emplace_back(std::move(match.json));
   return result;

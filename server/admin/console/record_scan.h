@@ -41,6 +41,8 @@ struct ScanPartition {
   // If set, only these offsets are read. They lie ahead of the position, in the scan's direction.
   std::optional<std::vector<std::int64_t>> listed{};
   bool has_unlisted = false;  // more may follow the last of them
+  // How far in time the partition was scanned: the timestamp of the next match, if that was found.
+  std::optional<TimestampMs> reached{};
 
   std::int64_t EndFor(Isolation isolation) const {
     return isolation == Isolation::kCommitted ? last_stable_offset : high_watermark;
@@ -62,7 +64,8 @@ struct ScanResult {
   std::int64_t scanned = 0;
 };
 
-// Advances each partition's position, so that the next scan neither repeats nor skips a match.
+// Merges the partitions by timestamp: a match is returned only when all others were scanned that
+// far. Advances their positions, so that the next scan neither repeats nor skips a match.
 ScanResult ScanRecords(std::span<ScanPartition> partitions, const ScanOptions& options,
                        const FetchBatches& fetch, const Clock& clock);
 

@@ -2,6 +2,8 @@
 #include "server/admin/console/record_scan.h"
 
 #include <algorithm>
+#include <random>
+#include <tuple>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -124,7 +126,7 @@ TEST_F(RecordScanTest, ResponsesAndSearchesAreBoundedInDecompressedBytes) {
   options_.filter.key = KeyForms{.stored = {"absent"}};
   Start(2);
   EXPECT_EQ(Scan().scanned, 32);
-  EXPECT_EQ(partitions_[1].position, 16);
+  EXPECT_EQ(partitions_[0].position + partitions_[1].position, 32);
 }
 
 TEST_F(RecordScanTest, AnOversizedBatchIsReportedAfterTheRecordsBeforeIt) {
@@ -144,6 +146,50 @@ TEST_F(RecordScanTest, AnEmptyFetchSkipsNothing) {
     Start(1);
     EXPECT_TRUE(Scan().records.empty());
     EXPECT_EQ(partitions_[0].Remaining(options_), 2);
+  }
+}
+
+// Few partitions have most records, few records match, and requests end early.
+TEST(RecordSearchTest, PagesAreInTheOrderOfAPlainScan) {
+  using Match = std::tuple<std::int64_t, std::int64_t, std::int64_t>;  // time, partition, offset
+  for (unsigned seed = 0; seed < 40; ++seed) {
+    std::mt19937 random(seed);
+    ScanOptions options{.is_backward = seed % 2 == 1, .limit = 1 + (random() % 20)};
+    options.filter.contains = SearchFor("match");
+    std::vector<std::vector<std::string>> logs(1 + (random() % 150));
+    std::vector<Match> expected, found;
+    for (std::int64_t time = 0; time < 600; ++time) {
+      const std::size_t partition = random() % (1 + (random() % logs.size()));
+      const bool matches = random() % 10 == 0;
+      const std::int64_t offset = std::ssize(logs[partition]);
+      records::BatchBuilder builder({.base_offset = Offset(offset)});
+      builder.AddAt(Offset(offset), {.timestamp = time, .value = matches ? "match" : "other"});
+      logs[partition].push_back(builder.Build().value());
+      if (matches) expected.emplace_back(time, partition, offset);
+    }
+    if (options.is_backward) std::ranges::reverse(expected);
+    std::vector<ScanPartition> partitions;
+    for (const auto& log : logs) {
+      const std::int64_t end = std::ssize(log);
+      partitions.push_back({static_cast<std::int32_t>(partitions.size()), 0, end, end,
+                            options.is_backward ? end : 0});
+    }
+    engine::testing::ManualClock clock;
+    const auto fetch = [&](std::int32_t partition, std::int64_t offset, Isolation) {
+      clock.Advance(static_cast<std::int64_t>(random() % 100));
+      const auto& log = logs[static_cast<std::size_t>(partition)];
+      return FetchedBatches{
+          .bytes = SharedBytes::Own(std::string(log[static_cast<std::size_t>(offset)]))};
+    };
+    const auto is_done = [&](const ScanPartition& one) { return one.Remaining(options) == 0; };
+    for (int page = 0; page < 5000 && !std::ranges::all_of(partitions, is_done); ++page) {
+      const ScanResult result = ScanRecords(partitions, options, fetch, clock);
+      for (const auto& record : result.records) {
+        found.emplace_back(record.at("timestamp").as_int64(), record.at("partition").as_int64(),
+                           record.at("offset").as_int64());
+      }
+    }
+    ASSERT_EQ(found, expected) << "seed " << seed;
   }
 }
 
