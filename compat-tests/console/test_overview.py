@@ -54,7 +54,7 @@ class OverviewTest(ConsoleCase):
         self.call("OffsetCommit", 9, GroupId=group, Topics=topics)
 
     def join(self, member: str = "m", topic: str = "orders", group: str = "g") -> None:
-        self.call(
+        response = self.call(
             "ConsumerGroupHeartbeat",
             1,
             GroupId=group,
@@ -63,6 +63,7 @@ class OverviewTest(ConsoleCase):
             SubscribedTopicNames=[topic],
             TopicPartitions=[],
         )
+        self.epoch = response["MemberEpoch"]
 
     def problems(self, group: str = "g", stalled_after: int = 0) -> dict[str, str]:
         described = self.api(f"/groups/{group}?stalled_after={stalled_after}")
@@ -89,6 +90,7 @@ class OverviewTest(ConsoleCase):
             ("/topics?limit=501", None, 400),
             ("/topics", {"name": "orders"}, 409),
             ("/topics", {"name": "a b"}, 400),
+            ("/topics", {"name": "__share_group_state"}, 400),
             ("/topics", {"name": "a", "partition": 1}, 400),
             ("/topics", {"name": "a", "configs": {"retention.ms": "long"}}, 400),
         ):
@@ -140,6 +142,32 @@ class OverviewTest(ConsoleCase):
         self.commit(2)
         self.assertEqual(self.problems(stalled_after=1800), {})
         self.assertEqual(list(self.problems()), ["no_members"])
+        self.assertIsNotNone(self.api("/groups/g")["memberless_commit_seconds"])
+
+    def test_a_partition_without_an_offset_is_not_caught_up(self) -> None:
+        self.start(SETTINGS)
+        self.fill()
+        self.tool("topics --alter --topic orders --partitions 2")
+        self.api("/topics/orders/records", {"value": "poison", "partition": 1})
+        self.commit(10)
+        self.assertEqual(self.api("/groups/g")["health"], "caught_up")
+        self.join()
+        group = self.api("/groups/g?stalled_after=1800")
+        self.assertEqual((group["health"], group["lag"]), ("behind", 1))
+        topics = [{"Name": "orders", "Partitions": [{"CommittedOffset": 11}]}]
+        self.call(
+            "OffsetCommit",
+            9,
+            GroupId="g",
+            MemberId="m",
+            GenerationIdOrMemberEpoch=self.epoch,
+            Topics=topics,
+        )
+        self.call("ConsumerGroupHeartbeat", 1, GroupId="g", MemberId="m", MemberEpoch=-1)
+        problems = {one["reason"]: one for one in self.api("/groups/g")["problems"]}
+        self.assertEqual(
+            problems["no_members"]["partitions"], [{"topic": "orders", "partition": 1}]
+        )
 
     def test_classic_group(self) -> None:
         self.start(SETTINGS)
@@ -243,6 +271,7 @@ class OverviewTest(ConsoleCase):
             ({"to": "earliest", "dry_run": "true"}, 400, 6),
             ({"to": "earliest", "topic": "orders", "partitions": [0, 1]}, 400, 6),
             ({"to": "offset"}, 400, 6),
+            ({"offsets": [{"topic": "orders", "partition": 0, "offset": 11}]}, 400, 6),
             ({"to": "offset", "offset": 99}, 200, 10),
             ({"to": "timestamp", "timestamp": BEGAN_MS - HOUR_MS}, 200, 5),
             ({"to": "timestamp", "timestamp": BEGAN_MS}, 200, 10),
@@ -264,8 +293,12 @@ class OverviewTest(ConsoleCase):
         topic = self.api("/topics/orders", user="eve")
         for field in ("size_bytes", "configs", "cleanup_policy", "bytes_in_per_second"):
             self.assertIsNone(topic[field], field)
-        self.assertIsNone(self.api("/cluster", user="eve")["quorum"])
-        self.assertEqual(self.request("/groups/g/offsets", {"to": "latest"}, "eve").status, 403)
+        cluster = self.api("/cluster", user="eve")
+        self.assertEqual((cluster["quorum"], cluster["health"]), (None, "unknown"))
+        self.assertEqual(self.api("/cluster", user="admin")["health"], "healthy")
+        self.tool("acls --add --allow-principal User:eve --operation Read --topic orders")
+        preview = {"to": "latest", "dry_run": True}
+        self.assertEqual(self.request("/groups/g/offsets", preview, "eve").status, 403)
 
     def test_denied_fetches_are_named_to_who_may_describe_acls(self) -> None:
         open_by_default = {"super.users": "User:admin", "allow.everyone.if.no.acl.found": "true"}

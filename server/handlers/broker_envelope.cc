@@ -26,6 +26,7 @@ constexpr ApiKey kConsoleApis[] = {ApiKey::kProduce,
                                    ApiKey::kStreamsGroupDescribe,
                                    ApiKey::kDescribeShareGroupOffsets,
                                    ApiKey::kAlterShareGroupOffsets,
+                                   ApiKey::kListDamagedReplicas,
                                    ApiKey::kFindKey,
                                    ApiKey::kListWaitingRecords,
                                    ApiKey::kReadHistory};

@@ -85,6 +85,17 @@ struct ControllerQuorum {
   NodeSet observers{};
 };
 
+// `replicas` are those of the broker's response to ListDamagedReplicas.
+void NoteDamage(std::int32_t broker, const auto& replicas,
+                std::map<PartitionName, PartitionState>& partitions) {
+  for (const auto& replica : replicas) {
+    const auto found = partitions.find({replica.topic, replica.partition});
+    if (found == partitions.end()) continue;
+    Replicas& if_online = replica.is_wrong ? found->second.differing : found->second.damaged;
+    (replica.is_offline ? found->second.offline : if_online).push_back(broker);
+  }
+}
+
 // The free space with which a volume stays clear of refusing records.
 std::int64_t ReservedBytes(std::int64_t total_bytes);
 // What a full volume lacks of that; 0 if it is not full, or if `usable_bytes` is unknown (-1).

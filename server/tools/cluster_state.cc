@@ -146,12 +146,7 @@ void ReadDamage(Cluster& cluster, std::int32_t broker,
     return cluster.Call<Response>(Request(), broker);
   });
   Check(response.error_code);
-  for (const auto& replica : response.replicas) {
-    const auto found = partitions.find({replica.topic, replica.partition});
-    if (found == partitions.end()) continue;
-    Replicas& if_online = replica.is_wrong ? found->second.differing : found->second.damaged;
-    (replica.is_offline ? found->second.offline : if_online).push_back(broker);
-  }
+  health::NoteDamage(broker, response.replicas, partitions);
 }
 
 std::map<TopicPartition, PartitionState> ReadPartitions(Cluster& cluster,

@@ -42,11 +42,13 @@ boost::json::object& UserRow(OrderedRows& rows, const std::string& principal) {
 JsonResult GetAcls(ClusterReader& reader) {
   GNEISS_ASSIGN_OR_RETURN(const Paging paging, Paging::Parse(reader.request().http.target.query));
   GNEISS_ASSIGN_OR_RETURN(const auto response, DescribeAllAcls(reader.request()));
+  const std::string_view principal = QueryText(reader.request().http.target.query, "principal");
   OrderedRows rows;
   for (const auto& resource : response.resources) {
     const std::string type(AclName(kAclResourceTypeNames, resource.resource_type));
     const std::string pattern(AclName(kAclPatternNames, resource.pattern_type));
     for (const auto& acl : resource.acls) {
+      if (!principal.empty() && acl.principal != principal) continue;
       if (!paging.Matches(acl.principal) && !paging.Matches(resource.resource_name)) continue;
       const std::string operation(AclName(kAclOperationNames, acl.operation));
       const std::string permission(AclName(kAclPermissionNames, acl.permission_type));

@@ -45,6 +45,12 @@ std::vector<BrokerId> ClusterReader::LiveBrokers() const {
   return live;
 }
 
+bool ClusterReader::HidesTopics() const {
+  return !std::ranges::all_of(image_->topics(), [this](const auto& entry) {
+    return request_.access.AllowsTopic(AclOperation::kDescribe, entry.first);
+  });
+}
+
 Result<std::shared_ptr<const TopicImage>> ClusterReader::FindTopic(const std::string& name) const {
   if (!request_.access.MayTopic(AclOperation::kDescribe, name)) {
     return KafkaFailure(protocol::ErrorCode::kTopicAuthorizationFailed, "topic " + name);

@@ -40,6 +40,8 @@ class ClusterReader {
   client::Route To(BrokerId broker);
 
   std::vector<BrokerId> LiveBrokers() const;
+  // Whether there is a topic that the caller may not describe.
+  bool HidesTopics() const;
   // Fails unless the topic exists and the caller may describe it.
   Result<std::shared_ptr<const TopicImage>> FindTopic(const std::string& name) const;
   // The brokers keep their own state in such a topic, so the console does not alter or delete it.

@@ -5,6 +5,7 @@
 #include "protocol/messages/describe_configs.h"
 #include "protocol/messages/incremental_alter_configs.h"
 #include "server/admin/console/overview/listing.h"
+#include "server/admin/console/overview/offset_plan.h"
 #include "server/admin/console/overview/resources.h"
 #include "server/config/effective_config.h"
 
@@ -17,6 +18,41 @@ const char* BrokerConfigSourceText(ConfigSource source) {
   if (source == ConfigSource::kDynamicBroker) return "dynamic_broker";
   if (source == ConfigSource::kDynamicDefaultBroker) return "dynamic_cluster";
   return source == ConfigSource::kDefault ? "default" : "static";
+}
+
+// The offsets whose records are older than the topic's retention.ms. None: a leader does not tell.
+std::optional<std::int64_t> CountExpired(ClusterReader& reader, const TopicImage& topic,
+                                         const TopicConfig& config) {
+  if (!config.cleanup_delete || config.retention_ms < 0) return 0;
+  const TimestampMs now = reader.request().broker.clock().WallMs();
+  const PartitionSet partitions = PartitionsOf(topic);
+  const auto starts = PlanOffsets(reader, partitions, {.offset = 0});
+  const auto kept = PlanOffsets(reader, partitions,
+                                {.timestamp = std::max<TimestampMs>(0, now - config.retention_ms)});
+  if (!starts || !kept) return std::nullopt;
+  std::int64_t count = 0;
+  for (const auto& [tp, offset] : *kept)
+    count += std::max<std::int64_t>(0, offset - starts->at(tp));
+  return count;
+}
+
+// What retention does with the topic once the changes are made.
+boost::json::value RetentionJson(ClusterReader& reader, const TopicImage& topic,
+                                 const auto& changes) {
+  ConfigMap own = reader.image()->Configs(ConfigResourceType::kTopic, topic.name);
+  for (const auto& change : changes) {
+    if (change.value) {
+      own[change.name] = *change.value;
+    } else {
+      own.erase(change.name);
+    }
+  }
+  const TopicConfig config =
+      ResolveTopicConfig(reader.request().broker.config(), *reader.image(), own);
+  return {{"deletes", config.cleanup_delete},
+          {"ms", config.retention_ms},
+          {"bytes", config.retention_bytes},
+          {"expired_offsets", OrNull(CountExpired(reader, topic, config))}};
 }
 
 }  // namespace
@@ -44,7 +80,9 @@ JsonResult PostTopicConfigs(ClusterReader& reader) {
       const auto response,
       reader.request().kafka.ToSelf().Call<protocol::IncrementalAlterConfigsResponse>(message));
   GNEISS_RETURN_IF_ERROR(CheckOnlyResult(response.responses, "topic " + topic->name));
-  return boost::json::object{{"name", topic->name}, {"dry_run", message.validate_only}};
+  boost::json::object out{{"name", topic->name}, {"dry_run", message.validate_only}};
+  if (message.validate_only) out["retention"] = RetentionJson(reader, *topic, resource.configs);
+  return out;
 }
 
 JsonResult GetBrokerConfigs(ClusterReader& reader) {

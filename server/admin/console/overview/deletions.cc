@@ -9,6 +9,8 @@
 #include "server/admin/console/overview/listing.h"
 #include "server/admin/console/overview/offset_plan.h"
 #include "server/admin/console/overview/resources.h"
+#include "server/config/effective_config.h"
+#include "server/metadata/topic_link.h"
 #include "server/net/client/retry.h"
 
 namespace gneiss::server::console {
@@ -17,26 +19,8 @@ namespace {
 constexpr std::int32_t kDeleteTopicTimeoutMs = 10'000;
 // Below the timeout of a request to another broker.
 constexpr std::int32_t kDeleteRecordsTimeoutMs = 4000;
-
-// As a dry run returns them, so that records that arrive after it are kept.
-Result<PartitionNumbers> ParseDeletionOffsets(const TopicImage& topic, boost::json::value rows) {
-  auto invalid =
-      Fail(Errc::kInvalidArgument,
-           "offsets must be an array of objects with partition and offset, each partition once");
-  if (!rows.is_array()) return invalid;
-  PartitionNumbers plan;
-  for (boost::json::value& row : rows.get_array()) {
-    if (!row.is_object()) return invalid;
-    GNEISS_ASSIGN_OR_RETURN(const auto index,
-                            JsonInteger(row.get_object()["partition"], "partition",
-                                        {.max = std::ssize(topic.partitions) - 1}));
-    GNEISS_ASSIGN_OR_RETURN(const auto offset, JsonInteger(row.get_object()["offset"], "offset"));
-    if (!index || !offset) return invalid;
-    const TopicPartition tp{topic.name, PartitionId(static_cast<std::int32_t>(*index))};
-    if (!plan.emplace(tp, *offset).second) return invalid;
-  }
-  return plan;
-}
+constexpr char kUndeletableRecords[] =
+    "the topic has cleanup.policy=compact, or is a copy of an upstream topic";
 
 Result<PartitionNumbers> PlanDeletion(ClusterReader& reader, const TopicImage& topic,
                                       boost::json::object& body) {
@@ -48,7 +32,7 @@ Result<PartitionNumbers> PlanDeletion(ClusterReader& reader, const TopicImage& t
   if (body.contains("offsets")) {
     if (body.contains("to") || body.contains("partitions"))
       return Fail(Errc::kInvalidArgument, "offsets excludes to and partitions");
-    return ParseDeletionOffsets(topic, body["offsets"]);
+    return ParsePlannedOffsets(reader, body["offsets"], &topic);
   }
   GNEISS_ASSIGN_OR_RETURN(const OffsetTarget target, ParseOffsetTarget(body));
   GNEISS_ASSIGN_OR_RETURN(const auto partitions, ParsePartitionList(topic, body["partitions"]));
@@ -91,8 +75,7 @@ Status DeletePlannedRecords(ClusterReader& reader, const PartitionNumbers& plan)
     if (!response) return Fail(response.error().code, response.error().detail + "; " + kPartial);
     const protocol::ErrorCode error = client::FirstError(response->topics);
     if (error == protocol::ErrorCode::kPolicyViolation)
-      return KafkaFailure(
-          error, "the topic has cleanup.policy=compact, or is a copy of an upstream topic");
+      return KafkaFailure(error, kUndeletableRecords);
     GNEISS_RETURN_IF_ERROR(CheckErrorCode(ToWire(error), kPartial));
   }
   return {};
@@ -107,6 +90,13 @@ JsonResult PostRecordsDeletion(ClusterReader& reader) {
   GNEISS_ASSIGN_OR_RETURN(const auto topic,
                           reader.TopicToChange(AclOperation::kDelete, body["id"]));
   GNEISS_ASSIGN_OR_RETURN(const bool is_dry_run, IsDryRunElseConfirmed(body, topic->name));
+  const MetadataImage& image = *reader.image();
+  const TopicConfig config =
+      ResolveTopicConfig(reader.request().broker.config(), image,
+                         image.Configs(ConfigResourceType::kTopic, topic->name));
+  if ((config.cleanup_compact && !config.cleanup_delete) ||
+      ReadTopicLink(image, topic->name).IsCopy())
+    return KafkaFailure(protocol::ErrorCode::kPolicyViolation, kUndeletableRecords);
   GNEISS_ASSIGN_OR_RETURN(const PartitionNumbers plan, PlanDeletion(reader, *topic, body));
   if (plan.empty()) return Fail(Errc::kInvalidArgument, "no partition is chosen");
   GNEISS_ASSIGN_OR_RETURN(auto rows, DescribeDeletion(reader, plan));

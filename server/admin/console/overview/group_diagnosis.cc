@@ -18,6 +18,11 @@ constexpr double kStalledAfterSeconds = 15;
 constexpr double kStreamsStalledAfterSeconds = 60;
 constexpr std::size_t kProblemsMax = 20;
 
+double StallThreshold(const GroupView& group, std::optional<double> stalled_after) {
+  return stalled_after.value_or(group.type == "streams" ? kStreamsStalledAfterSeconds
+                                                        : kStalledAfterSeconds);
+}
+
 bool IsRebalancing(const GroupView& group) {
   return group.state.ends_with("Rebalance") || group.state == "Assigning" ||
          group.state == "Reconciling";
@@ -231,8 +236,7 @@ std::string MemberText(const MemberView& member) {
 
 std::vector<GroupProblem> DiagnoseGroup(const GroupView& group,
                                         std::optional<double> stalled_after) {
-  const double threshold = stalled_after.value_or(
-      group.type == "streams" ? kStreamsStalledAfterSeconds : kStalledAfterSeconds);
+  const double threshold = StallThreshold(group, stalled_after);
   std::vector<GroupProblem> problems;
   const std::optional<GroupProblem> denial = DiagnoseDenial(group);
   const std::optional<GroupProblem> churn = DiagnoseHistory(group);
@@ -263,6 +267,23 @@ std::vector<GroupProblem> DiagnoseGroup(const GroupView& group,
                   [&](const GroupProblem& one) { return IsAmong(kSymptoms, one.reason); });
   }
   return problems;
+}
+
+std::string_view GroupHealth(const GroupView& group, const std::vector<GroupProblem>& problems,
+                             std::optional<double> stalled_after) {
+  if (!problems.empty()) return "problem";
+  if (!group.is_described || group.partitions.empty()) return "unknown";
+  const double threshold = StallThreshold(group, stalled_after);
+  std::string_view health = "caught_up";
+  for (const auto& [tp, progress] : group.partitions) {
+    if (!progress.lag) return "unknown";
+    if (!progress.next_record) continue;
+    const bool is_at_work = progress.lag_seconds.value_or(threshold) < threshold ||
+                            progress.knows_commit_time || progress.trend.consumed > 0;
+    if (!is_at_work) return "unknown";
+    health = "behind";
+  }
+  return health;
 }
 
 }  // namespace gneiss::server::console

@@ -25,4 +25,8 @@ std::string DurationText(double seconds);
 std::vector<GroupProblem> DiagnoseGroup(const GroupView& group,
                                         std::optional<double> stalled_after);
 
+// "problem", "unknown", "behind" (records wait, and the group is at work) or "caught_up".
+std::string_view GroupHealth(const GroupView& group, const std::vector<GroupProblem>& problems,
+                             std::optional<double> stalled_after);
+
 }  // namespace gneiss::server::console

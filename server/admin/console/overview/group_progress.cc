@@ -25,19 +25,6 @@ double SecondsSince(const ClusterReader& reader, TimestampMs timestamp) {
   return timestamp < 0 || timestamp > now ? 0 : static_cast<double>(now - timestamp) / 1000;
 }
 
-void CompareWithLog(const LogBounds& log, PartitionProgress& progress) {
-  progress.log = log;
-  if (progress.committed && !progress.lag) {
-    progress.lag = std::max<std::int64_t>(0, log.high_watermark - *progress.committed);
-  }
-  const std::int64_t next = std::max(progress.committed.value_or(0), log.log_start);
-  if (next < log.high_watermark && progress.lag != 0) {
-    progress.next_record = next;
-  } else if (progress.committed) {
-    progress.lag_seconds = 0;
-  }
-}
-
 // Skips transaction markers and aborted batches: a consumer that has read everything often commits
 // the offset before them.
 void ReadAge(ClusterReader& reader, const TopicPartition& tp, TimePoint deadline,
@@ -112,7 +99,7 @@ void ReadAgesAndTransactions(ClusterReader& reader, std::span<GroupView> groups)
   for (ProgressEntry* const entry : WorstPartitions(groups)) {
     if (clock.Now() >= deadline) break;
     auto& [tp, progress] = *entry;
-    if (progress.committed) ReadAge(reader, tp, deadline, progress);
+    if (progress.lag) ReadAge(reader, tp, deadline, progress);
     if (!progress.IsAtOpenTransaction()) continue;
     const auto first = reader.BatchAt(tp, *progress.log, progress.log->last_stable);
     if (!first) continue;
@@ -126,6 +113,12 @@ void ReadAgesAndTransactions(ClusterReader& reader, std::span<GroupView> groups)
 void MeasureStalls(const ClusterReader& reader, StallTracker& stalls, GroupView& group) {
   const Broker& broker = reader.request().broker;
   const TimePoint now = broker.clock().Now();
+  // Any broker knows from the coordinator for how long nothing has happened in the group.
+  std::optional<double> quiet = group.advance_age_seconds;
+  for (const EventView& event : group.events) {
+    if (event.kind != GroupEventKind::kCommitRejected)
+      quiet = std::min(quiet.value_or(event.age_seconds), event.age_seconds);
+  }
   for (auto& [tp, progress] : group.partitions) {
     // Time without an assigned member does not count against the next one.
     const bool waits =
@@ -137,8 +130,8 @@ void MeasureStalls(const ClusterReader& reader, StallTracker& stalls, GroupView&
       const std::int64_t end = progress.log->high_watermark;
       progress.trend = stalls.ObserveLag(group.name, tp, {now, end - *progress.lag, end});
     }
-    if (waits && group.is_self_assigned) {
-      const double idle = group.advance_age_seconds.value_or(0);
+    if (waits && group.type != "share") {
+      const double idle = (group.is_self_assigned ? group.advance_age_seconds : quiet).value_or(0);
       progress.stalled_seconds =
           std::max(seconds, std::min(idle, progress.lag_seconds.value_or(0)));
     }
@@ -148,6 +141,7 @@ void MeasureStalls(const ClusterReader& reader, StallTracker& stalls, GroupView&
     const auto found = group.partitions.find(position.tp);
     if (found == group.partitions.end()) continue;
     PartitionProgress& progress = found->second;
+    progress.knows_commit_time = true;
     const double waited =
         std::min(SecondsSince(reader, position.commit_time), progress.lag_seconds.value_or(0));
     progress.stalled_seconds = std::max(progress.stalled_seconds, waited);
@@ -155,6 +149,20 @@ void MeasureStalls(const ClusterReader& reader, StallTracker& stalls, GroupView&
 }
 
 }  // namespace
+
+void CompareWithLog(const GroupView& group, const LogBounds& log, PartitionProgress& progress) {
+  progress.log = log;
+  if (!progress.lag && (progress.committed || group.type != "share")) {
+    progress.lag =
+        std::max<std::int64_t>(0, log.high_watermark - progress.committed.value_or(log.log_start));
+  }
+  const std::int64_t next = std::max(progress.committed.value_or(0), log.log_start);
+  if (next < log.high_watermark && progress.lag != 0) {
+    progress.next_record = next;
+  } else if (progress.lag) {
+    progress.lag_seconds = 0;
+  }
+}
 
 void MeasureProgress(ClusterReader& reader, StallTracker& stalls, std::span<GroupView> groups) {
   PartitionSet partitions;
@@ -165,7 +173,7 @@ void MeasureProgress(ClusterReader& reader, StallTracker& stalls, std::span<Grou
   const auto bounds = reader.Bounds(partitions);
   for (GroupView& group : groups) {
     for (auto& [tp, progress] : group.partitions) {
-      if (const auto log = ValueAt(bounds, tp)) CompareWithLog(*log, progress);
+      if (const auto log = ValueAt(bounds, tp)) CompareWithLog(group, *log, progress);
     }
   }
   ReadAgesAndTransactions(reader, groups);

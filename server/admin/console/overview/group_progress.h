@@ -9,6 +9,9 @@
 
 namespace gneiss::server::console {
 
+// Sets the lag and the next record, without reading any.
+void CompareWithLog(const GroupView& group, const LogBounds& log, PartitionProgress& progress);
+
 // Compares the groups' offsets with the logs, and fills in the rest of each PartitionProgress.
 void MeasureProgress(ClusterReader& reader, StallTracker& stalls, std::span<GroupView> groups);
 

@@ -217,7 +217,8 @@ void MergeAssignments(const ClusterReader& reader, GroupView& group) {
 
 GroupListing ListClusterGroups(ClusterReader& reader) {
   const Access& access = reader.request().access;
-  GroupListing listing;
+  // Without this permission, the brokers leave out groups themselves.
+  GroupListing listing{.may_hide_groups = !access.AllowsCluster(AclOperation::kDescribe)};
   std::map<std::string, GroupView> by_name;  // a group that is moving may be listed twice
   for (const BrokerId broker : reader.LiveBrokers()) {
     const auto response =
@@ -226,7 +227,10 @@ GroupListing ListClusterGroups(ClusterReader& reader) {
     if (!response) continue;
     for (const auto& group : response->groups) {
       const std::string& name = group.group_id;
-      if (!access.Allows(AclOperation::kDescribe, AclResourceType::kGroup, name)) continue;
+      if (!access.Allows(AclOperation::kDescribe, AclResourceType::kGroup, name)) {
+        listing.may_hide_groups = true;
+        continue;
+      }
       by_name[name] = {.name = name,
                        .type = LowerCase(group.group_type),
                        .state = group.group_state,
@@ -273,15 +277,12 @@ void ReadGroupActivity(ClusterReader& reader, GroupView& group) {
   if (activity->advance_age >= 0) group.advance_age_seconds = seconds(activity->advance_age);
   if (!group.members.empty()) return;
   group.is_self_assigned = activity->is_self_assigned;
-  // A member that left without a commit may have hung in a partition that has no offset.
-  const bool has_idle_join = std::ranges::any_of(group.events, [&group](const EventView& event) {
-    return event.kind <= GroupEventKind::kRejoined &&
-           (!group.advance_age_seconds || event.age_seconds < *group.advance_age_seconds);
-  });
-  if (!has_idle_join || group.type == "share") return;
+  // The last member may have failed in a partition that has no offset.
+  if (group.is_self_assigned || group.type == "share") return;
   for (const std::string& name : activity->last_subscription) {
     const auto topic = reader.image()->FindTopic(name);
-    if (topic == nullptr) continue;
+    if (topic == nullptr || !reader.request().access.AllowsTopic(AclOperation::kDescribe, name))
+      continue;
     for (const TopicPartition& tp : PartitionsOf(*topic)) group.partitions.try_emplace(tp);
   }
 }

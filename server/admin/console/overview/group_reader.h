@@ -10,8 +10,9 @@
 namespace gneiss::server::console {
 
 struct GroupListing {
-  std::vector<GroupView> groups;  // by name; not described
-  std::vector<BrokerId> unreachable;
+  std::vector<GroupView> groups{};  // by name; not described
+  std::vector<BrokerId> unreachable{};
+  bool may_hide_groups = false;  // by ACLs
 };
 
 GroupListing ListClusterGroups(ClusterReader& reader);

@@ -38,8 +38,9 @@ boost::json::array ProblemsJson(const std::vector<GroupProblem>& problems) {
   return rows;
 }
 
-boost::json::object GroupSummary(const GroupView& group,
-                                 const std::vector<GroupProblem>& problems) {
+boost::json::object GroupSummary(const GroupView& group, const std::vector<GroupProblem>& problems,
+                                 std::optional<double> stalled_after, bool hides_topics) {
+  const std::string_view health = GroupHealth(group, problems, stalled_after);
   std::set<std::string_view> topics;
   std::optional<std::int64_t> lag;
   std::optional<double> lag_seconds;
@@ -48,12 +49,15 @@ boost::json::object GroupSummary(const GroupView& group,
     topics.insert(tp.topic);
     AddLag(progress, lag);
     lag_seconds = std::max(lag_seconds, progress.lag_seconds);
-    has_unknown_age = has_unknown_age || (progress.committed && !progress.lag_seconds);
+    has_unknown_age = has_unknown_age || (progress.lag && !progress.lag_seconds);
   }
   if (has_unknown_age && lag_seconds == 0) lag_seconds.reset();
+  const auto is_offline = [](const auto& entry) { return !entry.second.log; };
+  if (std::ranges::any_of(group.partitions, is_offline)) lag.reset();
   return {{"name", group.name},
           {"type", group.type},
           {"state", group.state},
+          {"health", hides_topics && health == "caught_up" ? "no_visible_lag" : health},
           {"coordinator", group.coordinator.value()},
           {"member_count", group.is_described ? group.members.size() : boost::json::value()},
           {"topics", boost::json::array(topics.begin(), topics.end())},
@@ -151,14 +155,18 @@ JsonResult GetGroups(ClusterReader& reader, StallTracker& stalls) {
   const std::span<GroupView> page = paging.PageOf(listing.groups);
   DescribePage(reader, page);
   MeasureProgress(reader, stalls, page);
+  const bool hides_topics = reader.HidesTopics();
   boost::json::array rows;
   for (const GroupView& group : page) {
-    rows.emplace_back(GroupSummary(group, DiagnoseGroup(group, stalled_after)));
+    rows.emplace_back(
+        GroupSummary(group, DiagnoseGroup(group, stalled_after), stalled_after, hides_topics));
     if (query.contains("topic"))
       rows.back().get_object()["topic_lag"] = OrNull(LagInTopic(group, query.at("topic")));
   }
   return boost::json::object{{"total", listing.groups.size()},
                              {"unexamined", unexamined},
+                             {"hides_topics", hides_topics},
+                             {"may_hide_groups", listing.may_hide_groups},
                              {"unreachable_brokers", BrokerIdsJson(listing.unreachable)},
                              {"groups", std::move(rows)}};
 }
@@ -172,7 +180,11 @@ JsonResult GetGroup(ClusterReader& reader, StallTracker& stalls) {
                           DescribeNamedGroup(reader, http.path_parameters.at("group")));
   MeasureProgress(reader, stalls, std::span(&group, 1));
   const std::vector<GroupProblem> problems = DiagnoseGroup(group, stalled_after);
-  boost::json::object out = GroupSummary(group, problems);
+  const bool hides_topics = reader.HidesTopics();
+  boost::json::object out = GroupSummary(group, problems, stalled_after, hides_topics);
+  out["hides_topics"] = hides_topics;
+  out["memberless_commit_seconds"] =
+      OrNull(group.is_self_assigned ? group.advance_age_seconds : std::nullopt);
   out["assignor"] = group.assignor;
   out["members"] = MembersJson(group);
   out["events"] = EventsJson(group);

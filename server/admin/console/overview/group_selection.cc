@@ -5,6 +5,7 @@
 #include <chrono>
 #include <utility>
 
+#include "server/admin/console/overview/group_progress.h"
 #include "server/admin/console/overview/group_reader.h"
 #include "server/admin/console/paging.h"
 
@@ -38,8 +39,7 @@ void MeasureLags(ClusterReader& reader, std::vector<GroupView>& groups) {
   for (GroupView& group : groups) {
     for (auto& [tp, progress] : group.partitions) {
       const auto log = ValueAt(bounds, tp);
-      if (log && progress.committed && !progress.lag)
-        progress.lag = std::max<std::int64_t>(0, log->high_watermark - *progress.committed);
+      if (log) CompareWithLog(group, *log, progress);
     }
   }
 }

@@ -60,11 +60,12 @@ struct PartitionProgress {
   std::vector<std::size_t> members{};  // indexes in GroupView::members
   std::optional<std::int64_t> committed{};
   std::optional<LogBounds> log{};
-  std::optional<std::int64_t> lag{};
+  std::optional<std::int64_t> lag{};  // without a committed offset: from the log start offset
   std::optional<double> lag_seconds{};
   // The first unconsumed offset that is not known to be a marker or aborted. None: caught up.
   std::optional<std::int64_t> next_record{};
-  double stalled_seconds = 0;  // how long records have waited at this offset, at least
+  double stalled_seconds = 0;      // how long records have waited at this offset, at least
+  bool knows_commit_time = false;  // otherwise they may have waited for much longer
   std::optional<BlockingTransaction> transaction{};
   LagTrend trend{};
 

@@ -35,6 +35,33 @@ Result<PartitionSet> ParsePartitionList(const TopicImage& topic,
   return partitions;
 }
 
+Result<PartitionNumbers> ParsePlannedOffsets(const ClusterReader& reader, boost::json::value rows,
+                                             const TopicImage* only_topic) {
+  auto invalid = Fail(Errc::kInvalidArgument,
+                      "offsets must be an array as a dry run returns it, with each partition once");
+  if (!rows.is_array()) return invalid;
+  PartitionNumbers plan;
+  for (boost::json::value& row : rows.get_array()) {
+    if (!row.is_object()) return invalid;
+    boost::json::object& fields = row.get_object();
+    const TopicImage* topic = only_topic;
+    if (topic == nullptr) {
+      if (!fields["topic"].is_string()) return invalid;
+      GNEISS_ASSIGN_OR_RETURN(const auto named,
+                              reader.FindTopic(std::string(fields["topic"].get_string())));
+      topic = named.get();  // the reader's image keeps it
+    }
+    GNEISS_ASSIGN_OR_RETURN(
+        const auto index,
+        JsonInteger(fields["partition"], "partition", {.max = std::ssize(topic->partitions) - 1}));
+    GNEISS_ASSIGN_OR_RETURN(const auto offset, JsonInteger(fields["offset"], "offset"));
+    if (!index || !offset) return invalid;
+    const TopicPartition tp{topic->name, PartitionId(static_cast<std::int32_t>(*index))};
+    if (!plan.emplace(tp, *offset).second) return invalid;
+  }
+  return plan;
+}
+
 Result<PartitionNumbers> PlanOffsets(ClusterReader& reader, const PartitionSet& partitions,
                                      const OffsetTarget& target) {
   const auto bounds = reader.Bounds(partitions);

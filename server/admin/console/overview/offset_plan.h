@@ -20,6 +20,10 @@ struct OffsetTarget {
 Result<OffsetTarget> ParseOffsetTarget(boost::json::object& body);
 // All partitions for null.
 Result<PartitionSet> ParsePartitionList(const TopicImage& topic, const boost::json::value& indexes);
+// `rows` as a dry run returns them, so that a change does what its preview showed. Without
+// `only_topic`, each row names its topic.
+Result<PartitionNumbers> ParsePlannedOffsets(const ClusterReader& reader, boost::json::value rows,
+                                             const TopicImage* only_topic);
 // Fails for all partitions if it fails for one, so that a change is not applied in part.
 Result<PartitionNumbers> PlanOffsets(ClusterReader& reader, const PartitionSet& partitions,
                                      const OffsetTarget& target);

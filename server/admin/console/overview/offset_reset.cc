@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "protocol/messages/alter_share_group_offsets.h"
@@ -27,6 +28,27 @@ Result<PartitionSet> ParseResetScope(const ClusterReader& reader, const GroupVie
   }
   GNEISS_ASSIGN_OR_RETURN(const auto topic, reader.FindTopic(*name));
   return ParsePartitionList(*topic, indexes);
+}
+
+Result<PartitionNumbers> PlanReset(ClusterReader& reader, const GroupView& group,
+                                   boost::json::object& body) {
+  if (!body.contains("offsets")) {
+    GNEISS_ASSIGN_OR_RETURN(const OffsetTarget target, ParseOffsetTarget(body));
+    GNEISS_ASSIGN_OR_RETURN(const PartitionSet partitions, ParseResetScope(reader, group, body));
+    return PlanOffsets(reader, partitions, target);
+  }
+  if (body.contains("to") || body.contains("topic") || body.contains("partitions"))
+    return Fail(Errc::kInvalidArgument, "offsets excludes to, topic and partitions");
+  GNEISS_ASSIGN_OR_RETURN(auto plan, ParsePlannedOffsets(reader, body["offsets"], nullptr));
+  const auto bounds = reader.Bounds(plan | std::views::keys | std::ranges::to<PartitionSet>());
+  for (const auto& [tp, offset] : plan) {
+    const auto log = ValueAt(bounds, tp);
+    if (!log) return KafkaFailure(protocol::ErrorCode::kLeaderNotAvailable, tp.ToString());
+    if (offset >= log->log_start && offset <= log->high_watermark) continue;
+    return Fail(Errc::kInvalidArgument, "offset " + std::to_string(offset) + " is no longer in " +
+                                            tp.ToString() + "; preview the reset again");
+  }
+  return plan;
 }
 
 Status CheckResetResponse(const auto& results) {
@@ -62,23 +84,22 @@ Status AlterStartOffsets(ClusterReader& reader, const GroupView& group,
 JsonResult PostOffsets(ClusterReader& reader) {
   const HttpRequest& http = reader.request().http;
   GNEISS_ASSIGN_OR_RETURN(auto body, ParseBody(http.body, {"to", "offset", "timestamp", "topic",
-                                                           "partitions", "dry_run"}));
-  GNEISS_ASSIGN_OR_RETURN(const OffsetTarget target, ParseOffsetTarget(body));
+                                                           "partitions", "offsets", "dry_run"}));
   const boost::json::value dry_run = body.contains("dry_run") ? body["dry_run"] : false;
   if (!dry_run.is_bool()) return Fail(Errc::kInvalidArgument, "dry_run must be true or false");
   GNEISS_ASSIGN_OR_RETURN(GroupView group,
                           DescribeNamedGroup(reader, http.path_parameters.at("group")));
-  if (!group.members.empty()) {
+  if (!reader.request().access.MayGroup(AclOperation::kRead, group.name))
+    return KafkaFailure(protocol::ErrorCode::kGroupAuthorizationFailed, "group " + group.name);
+  if (!group.members.empty())
     return KafkaFailure(protocol::ErrorCode::kNonEmptyGroup, "stop the group's members first");
-  }
-  GNEISS_ASSIGN_OR_RETURN(const PartitionSet partitions, ParseResetScope(reader, group, body));
-  if (partitions.empty()) return Fail(Errc::kInvalidArgument, "there are no partitions to reset");
-  for (const TopicPartition& tp : partitions) {
+  GNEISS_ASSIGN_OR_RETURN(const PartitionNumbers plan, PlanReset(reader, group, body));
+  if (plan.empty()) return Fail(Errc::kInvalidArgument, "there are no partitions to reset");
+  for (const auto& [tp, offset] : plan) {
     if (!reader.request().access.MayTopic(AclOperation::kRead, tp.topic)) {
       return KafkaFailure(protocol::ErrorCode::kTopicAuthorizationFailed, "topic " + tp.topic);
     }
   }
-  GNEISS_ASSIGN_OR_RETURN(const PartitionNumbers plan, PlanOffsets(reader, partitions, target));
   if (!dry_run.get_bool()) {
     GNEISS_RETURN_IF_ERROR(group.type == "share" ? AlterStartOffsets(reader, group, plan)
                                                  : CommitPlan(reader, group, plan));

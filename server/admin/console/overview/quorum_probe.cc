@@ -12,6 +12,8 @@ namespace gneiss::server::console {
 namespace {
 
 constexpr std::chrono::seconds kQuorumWaitMax{2};
+// A replica fetches about twice a second.
+constexpr std::int64_t kReplicaSilenceMsMax = 3000;
 
 boost::json::value QuorumJson(const InternalClient& kafka) {
   protocol::DescribeQuorumRequest message;
@@ -24,13 +26,19 @@ boost::json::value QuorumJson(const InternalClient& kafka) {
   if (partitions.empty() || partitions.front().error_code != 0) return nullptr;
   const auto& quorum = partitions.front();
   boost::json::array replicas;
+  std::int64_t now = -1;  // by the leader's clock
+  for (const auto& voter : quorum.current_voters) now = std::max(now, voter.last_fetch_timestamp);
   const auto add = [&](const auto& replica, const char* role) {
     const std::int64_t lag =
         quorum.high_watermark - std::max<std::int64_t>(0, replica.log_end_offset);
-    replicas.push_back({{"id", replica.replica_id},
-                        {"role", role},
-                        {"log_end_offset", replica.log_end_offset},
-                        {"lag", std::max<std::int64_t>(0, lag)}});
+    replicas.push_back(
+        {{"id", replica.replica_id},
+         {"role", role},
+         {"responds", replica.replica_id == quorum.leader_id ||
+                          (replica.last_fetch_timestamp >= 0 &&
+                           now - replica.last_fetch_timestamp < kReplicaSilenceMsMax)},
+         {"log_end_offset", replica.log_end_offset},
+         {"lag", std::max<std::int64_t>(0, lag)}});
   };
   for (const auto& voter : quorum.current_voters) {
     add(voter, voter.replica_id == quorum.leader_id ? "leader" : "follower");

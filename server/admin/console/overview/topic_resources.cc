@@ -228,6 +228,8 @@ JsonResult GetTopic(ClusterReader& reader, const History& history) {
 JsonResult PostTopic(ClusterReader& reader) {
   client::CreateTopics call{.timeout_ms = 10'000};
   GNEISS_ASSIGN_OR_RETURN(call.topics.emplace_back(), ParseNewTopic(reader.request().http.body));
+  if (const std::string& name = call.topics[0].name; reader.IsProtected(name))
+    return Fail(Errc::kInvalidArgument, "the brokers create " + name + " themselves");
   GNEISS_ASSIGN_OR_RETURN(const auto results, reader.request().kafka.ToSelf().Call(call));
   const auto& created = results[0];
   GNEISS_RETURN_IF_ERROR(
