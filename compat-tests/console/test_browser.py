@@ -50,6 +50,48 @@ class BrowserTest(BrowserCase):
         self.page.fill("Offset", "117" + ENTER)
         self.expect_offsets([117, 118, 119])
 
+    def test_an_address_has_its_time_in_utc(self) -> None:
+        self.open("topics/numbers?position=timestamp&time=2026-01-01T09:01:58")
+        self.expect_offsets([118, 119])
+        self.assertIn("time=2026-01-01T00%3A01%3A58.000Z", self.page.evaluate("location.hash"))
+        self.page.reload()
+        self.expect_offsets([118, 119])
+
+    def test_a_retention_preview_has_a_unit_and_a_count(self) -> None:
+        self.open("topics/numbers/configs")
+        self.page.click("Set a config")
+        self.page.fill("Config", "retention.ms")
+        self.page.fill("Value", "7" + ENTER)
+        self.page.expect("dialog .notice", "kept for 7 ms. Up to 120 records can be deleted")
+        self.page.click("Cancel")
+        self.page.fill("Value", "-1" + ENTER)
+        self.page.expect("dialog .notice", "deletes no records")
+
+    def test_following_takes_up_new_partitions_and_pauses_for_an_open_record(self) -> None:
+        self.open("topics/numbers")
+        self.page.click("Follow")
+        self.page.expect("[role=status]", "Following")
+        self.tool("topics --alter --topic numbers --partitions 2")
+        self.wait_for_topic("numbers")
+        self.api("/topics/numbers/records", {"key": "fresh", "value": "v", "partition": 1})
+        self.page.click("fresh")
+        self.page.expect("[role=status]", "Paused")
+
+    def test_a_search_of_a_thousand_partitions_is_continued(self) -> None:
+        self.create("wide", 1000)
+        for n in range(60):
+            self.producer.produce("wide", f"w{n}.", partition=990 - n, timestamp=START_MS + n)
+        self.assertEqual(self.producer.flush(DEADLINE_SECONDS), 0)
+        self.open("topics/wide")
+        self.page.click("Load more")
+        self.page.expect_all(".record summary > :nth-child(2)", [str(n) for n in range(931, 991)])
+
+    def test_a_file_that_lacks_records_says_so(self) -> None:
+        self.open("topics/numbers")
+        self.page.click("Save to file")
+        self.page.fill("Records, at most", "100" + ENTER)
+        self.page.expect("dialog .notice", "Only the newest 100 records")
+
     def test_schemas_with_differences_and_decoded_records(self) -> None:
         seed = pathlib.Path(__file__).with_name("schemas.yaml")
         self.start({"schema.registry.listeners": "http://127.0.0.1:0"}, f"--seed={seed}")
@@ -190,6 +232,8 @@ class BrowserTest(BrowserCase):
         self.page.expect(".notice", "^Open transaction.*checkout-7.*payments-0")
         self.page.expect("tr", "^ledger-1 .* payments 0")
         self.open("topics/payments")
+        self.page.expect(".notice", "A transaction is open.*partitions 0")
+        self.page.choose("Isolation", "All records")
         self.page.expect(".record", "Unstable")
         self.page.click("Follow")
         self.page.expect("[role=status]", "Following")
@@ -207,8 +251,9 @@ class BrowserTest(BrowserCase):
         self.page.click("Latest")
         self.page.click("Preview")
         self.page.expect("dialog tr", "numbers 0 20 120")
+        self.produce("numbers", "after the preview")
         self.page.click("Reset")
-        self.page.expect(".notice", "Caught up")
+        self.page.expect("tr", "numbers-0 .* 120 121 121 1 ")
 
     def test_create_a_topic_and_produce(self) -> None:
         self.open("topics")
@@ -260,7 +305,7 @@ class BrowserTest(BrowserCase):
         self.page.choose("Delete all before", "Offset")
         self.page.fill("Offset", "10" + ENTER)
         self.page.fill("Name", "number" + ENTER)
-        self.page.expect("dialog", "Delete 10 records.*1 group.*does not match")
+        self.page.expect("dialog", "Delete up to 10 records.*1 group.*does not match")
         self.page.fill("Name", "numbers" + ENTER)
         self.page.expect(".stats", "Records 110")
         self.page.click("Groups")
@@ -331,9 +376,9 @@ class BrowserTest(BrowserCase):
         self.create("wide", 120)
         self.produce("wide", "far out", partition=119)
         self.open("topics/wide")
-        self.page.expect("[role=status]", "^0 records.*start of the log")
-        self.page.fill("Partitions", "3, 110-119" + ENTER)
         self.page.expect(".record", "far out")
+        self.page.fill("Partitions", "3, 110-118" + ENTER)
+        self.page.expect("[role=status]", "^0 records.*start of the log")
         self.open("topics/wide/partitions?skip=50")
         self.page.click("Next")
         self.page.expect_all("td:first-child", [str(n) for n in range(100, 120)])
@@ -377,7 +422,7 @@ class BrowserTest(BrowserCase):
         self.tool("topics --create --topic single --replica-assignment 2")
         second.kill()
         self.open("")
-        self.page.expect(".notice", "offline partition.*under-replicated.*1 fenced broker")
+        self.page.expect(".notice", "fenced: 2.*Offline partitions: single-0.*replicated.*copied-0")
         self.open("cluster")
         for row in ("^2 Fenced", "^copied-0 1 1, 2 1$", "^single-0 Offline"):
             self.page.expect("tr", row)

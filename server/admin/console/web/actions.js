@@ -1,13 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 // The dialogs that create a topic and reset offsets. Each needs its entry in console.allow.
 
-import { path, post } from "./api.js";
+import { get, path, post } from "./api.js";
 import { openDialog, toast } from "./dialog.js";
 import { h } from "./dom.js";
-import { count, optionalNumber, parsePairs, parsePartitions, plural } from "./format.js";
-import { card, field, input, numberInput, positionFields, table, textArea } from "./widgets.js";
+import {
+  count,
+  optionalNumber,
+  parsePairs,
+  parsePartitions,
+  plural,
+  seconds,
+  words,
+} from "./format.js";
+import {
+  card,
+  field,
+  input,
+  notice,
+  numberInput,
+  positionFields,
+  table,
+  textArea,
+} from "./widgets.js";
 
 const PREVIEW_ROWS_MAX = 100;
+const COMMIT_INTERVAL_SECONDS_MAX = 60;
 const RESET_COLUMNS = [
   ["Topic", (row) => row.topic, ".name"],
   ["Partition", (row) => row.partition, ".number"],
@@ -36,14 +54,34 @@ export function createTopic() {
   });
 }
 
-function confirmReset(offsets, reset) {
+// A consumer that uses assign() is no member, so the coordinator cannot keep it from committing.
+export async function runningConsumerNotice(group) {
+  const { memberless_commit_seconds: age } = await get(["groups", group], { limit: 0 });
+  return (
+    age !== null &&
+    age < COMMIT_INTERVAL_SECONDS_MAX &&
+    notice(
+      "warning",
+      "A consumer may be running",
+      `An offset was committed ${seconds(age)} ago. Unless that was a reset, a consumer that uses assign() will overwrite this change. Stop it first.`,
+    )
+  );
+}
+
+async function confirmReset(group, target, offsets, reset) {
   const hidden = offsets.length - PREVIEW_ROWS_MAX;
   const preview = card(
     null,
     table(RESET_COLUMNS, offsets.slice(0, PREVIEW_ROWS_MAX), "The group has no offsets."),
     hidden > 0 && h("footer", `and ${count(hidden)} more`),
   );
-  openDialog(`Reset ${plural(offsets.length, "offset")}?`, preview, "Reset", reset);
+  const title = `Reset ${plural(offsets.length, "offset")} of ${group}?`;
+  return openDialog(
+    title,
+    [h("p", `To: ${target}`), await runningConsumerNotice(group), preview],
+    "Reset",
+    reset,
+  );
 }
 
 // Shows the result of a dry run first.
@@ -70,8 +108,11 @@ export function resetOffsets(group, onReset) {
       partitions: parsePartitions(values.partitions),
     };
     const preview = await post(route, { ...request, dry_run: true });
-    confirmReset(preview.offsets, async () => {
-      const { offsets } = await post(route, request);
+    const target = values.time
+      ? new Date(values.time).toString()
+      : (values.offset ?? words(values.position));
+    return confirmReset(group, target, preview.offsets, async () => {
+      const { offsets } = await post(route, { offsets: preview.offsets });
       toast(`Reset ${plural(offsets.length, "offset")}.`);
       onReset();
     });

@@ -5,6 +5,8 @@ const TIMEOUT_MS = 30_000;
 export const POLL_INTERVAL_MS = 2000;
 // A slow resource is polled less often, so that one page takes a small share of a broker thread.
 const POLL_IDLE_FACTOR = 5;
+const POLL_IDLE_MS_MAX = 5000;
+const URL_CHARACTERS_MAX = 4000;
 
 // Holds a password, so it is kept in memory only.
 let authorization = null;
@@ -56,8 +58,23 @@ async function request(url, { signal, ...options }) {
 }
 
 export const get = (segments, query, signal) => request(apiPath(segments, query), { signal });
-export const post = (segments, body) =>
-  request(apiPath(segments), { method: "POST", body: JSON.stringify(body) });
+
+export async function post(segments, body) {
+  try {
+    return await request(apiPath(segments), { method: "POST", body: JSON.stringify(body) });
+  } catch (error) {
+    if (error.status !== 0 || body.dry_run) throw error;
+    throw new ApiError(0, "No response came. It may have been done: check before you repeat it.");
+  }
+}
+
+// The cursor of many partitions does not fit into a URL.
+export function searchRecords(topic, { cursor, partition, ...query }, signal) {
+  const route = ["topics", topic, "records"];
+  const body = JSON.stringify({ cursor, partition });
+  if (body.length < URL_CHARACTERS_MAX) return get(route, { ...query, cursor, partition }, signal);
+  return request(apiPath([...route, "search"], query), { method: "POST", body, signal });
+}
 
 // Waits for `ms`, and then for as long as the tab is hidden.
 export async function pause(ms) {
@@ -75,7 +92,7 @@ export async function poll(signal, load, onData, onError) {
     await load(signal)
       .then(onData)
       .catch((error) => signal.aborted || onError(error));
-    const idle = Math.min(TIMEOUT_MS, POLL_IDLE_FACTOR * (performance.now() - start));
+    const idle = Math.min(POLL_IDLE_MS_MAX, POLL_IDLE_FACTOR * (performance.now() - start));
     await pause(Math.max(POLL_INTERVAL_MS, idle));
   }
 }

@@ -75,7 +75,8 @@ function sidebar() {
   const links = names.map((name) => h("a", { href: `#/${name}` }, icon(name), words(name)));
   const footer = h(
     "footer",
-    session.allow.length === 0 && badge("Read-only"),
+    session.allow.length === 0 &&
+      h("span", { title: "The broker setting console.allow permits changes" }, badge("Read-only")),
     session.user && [
       h("b.secondary", session.user),
       button("Log out", showLogin, { class: "plain" }),
@@ -99,6 +100,7 @@ async function openSession() {
 function showLogin() {
   visit?.abort();
   session = null;
+  document.title = "Gneiss";
   setAuthorization(null);
   replace(document.body, h("main.login", loginForm(openSession)));
   document.querySelector("input").focus();

@@ -4,7 +4,7 @@
 import { get } from "./api.js";
 import { h } from "./dom.js";
 import { bytes, count, seconds, UNKNOWN, words } from "./format.js";
-import { badge, card, heading, link, live, stats, table, topicLink } from "./widgets.js";
+import { badge, card, heading, link, live, notice, stats, table, topicLink } from "./widgets.js";
 
 export const REPLICA_COLUMNS = [
   ["Leader", ({ leader }) => leader ?? badge("Offline", "bad")],
@@ -25,7 +25,10 @@ const UNHEALTHY_COLUMNS = [
 ];
 const BROKER_COLUMNS = [
   ["ID", ({ id }) => h("b", id)],
-  ["Status", ({ fenced }) => (fenced ? badge("Fenced", "bad") : badge("Active", "good"))],
+  [
+    "Status",
+    ({ status }) => (status === "up" ? badge("Active", "good") : badge(words(status), "bad")),
+  ],
   [
     "Address",
     ({ host, port }) =>
@@ -40,7 +43,13 @@ const BROKER_COLUMNS = [
 ];
 const QUORUM_COLUMNS = [
   ["Node", ({ id }) => h("b", id)],
-  ["Role", ({ role }) => badge(words(role), role === "leader" ? "good" : "neutral")],
+  [
+    "Role",
+    ({ role, responds }) =>
+      responds
+        ? badge(words(role), role === "leader" ? "good" : "neutral")
+        : badge(`${words(role)}, does not respond`, "bad"),
+  ],
   ["Log end offset", (replica) => count(replica.log_end_offset), ".number"],
   ["Lag", (replica) => count(replica.lag), ".number"],
 ];
@@ -61,17 +70,43 @@ const UPSTREAM_COLUMNS = [
 ];
 
 // Unlike the counts of topics and partitions, these include internal topics.
-const unhealthyCount = (value, tone) =>
-  h("div.row", count(value), value > 0 && badge("incl. internal", tone));
+const unhealthyCount = (value, tone, isStale) =>
+  isStale
+    ? h("div.row", UNKNOWN, badge("not known", "bad"))
+    : h("div.row", count(value), value > 0 && badge("incl. internal", tone));
+
+function problemText({ message, count: total, names }) {
+  const more = total > names.length ? ` and ${count(total - names.length)} more` : "";
+  return names.length > 0 ? `${message}: ${names.join(", ")}${more}` : `${message}.`;
+}
+
+export function healthNotices({ problems, stale, offline, hides_topics: hidesTopics }, action) {
+  const hidden = [hidesTopics && "some topics", stale === null && "the controller quorum"];
+  return [
+    problems.length > 0 &&
+      notice(
+        stale || offline > 0 ? "bad" : "warning",
+        "The cluster is not healthy",
+        ...problems.map(problemText),
+        action,
+      ),
+    hidden.some(Boolean) &&
+      notice(
+        "neutral",
+        "This covers only what you may see",
+        `ACLs hide ${hidden.filter(Boolean).join(" and ")} from you.`,
+      ),
+  ];
+}
 
 export function clusterStats(cluster) {
-  const active = cluster.brokers.filter(({ fenced }) => !fenced);
+  const active = cluster.brokers.filter(({ status }) => status === "up");
   return stats({
     "Active brokers": `${active.length} of ${cluster.brokers.length}`,
     Topics: count(cluster.topic_count),
     Partitions: count(cluster.partition_count),
-    "Under-replicated": unhealthyCount(cluster.under_replicated, "warning"),
-    Offline: unhealthyCount(cluster.offline, "bad"),
+    "Under-replicated": unhealthyCount(cluster.under_replicated, "warning", cluster.stale),
+    Offline: unhealthyCount(cluster.offline, "bad", cluster.stale),
   });
 }
 
@@ -97,8 +132,22 @@ function upstreamCard({ connected, topics, cluster_id: id }) {
   );
 }
 
+function unhealthyCard({ unhealthy_partitions: rows, health, offline, under_replicated: lacking }) {
+  const none =
+    health === "healthy"
+      ? "Every partition has a leader, and all replicas are in sync."
+      : "None is known to this broker, among the topics that you may see.";
+  return card(
+    "Offline and under-replicated partitions",
+    table(UNHEALTHY_COLUMNS, rows, none),
+    rows.length < offline + lacking &&
+      h("footer", `The first ${count(rows.length)} of ${count(offline + lacking)}`),
+  );
+}
+
 function render(cluster) {
   return [
+    h("div.stack", healthNotices(cluster)),
     clusterStats(cluster),
     card(
       "Brokers",
@@ -107,14 +156,7 @@ function render(cluster) {
     ),
     quorumCard(cluster.quorum),
     cluster.upstream && upstreamCard(cluster.upstream),
-    card(
-      "Offline and under-replicated partitions",
-      table(
-        UNHEALTHY_COLUMNS,
-        cluster.unhealthy_partitions,
-        "Every partition has a leader, and all replicas are in sync.",
-      ),
-    ),
+    unhealthyCard(cluster),
   ];
 }
 

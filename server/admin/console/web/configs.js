@@ -4,7 +4,7 @@
 import { get, post } from "./api.js";
 import { confirmByName, openDialog, toast } from "./dialog.js";
 import { h } from "./dom.js";
-import { bytes, milliseconds, UNKNOWN, words } from "./format.js";
+import { bytes, milliseconds, plural, UNKNOWN, words } from "./format.js";
 import {
   badge,
   button,
@@ -24,6 +24,7 @@ import {
 
 const SOURCES = ["topic", "broker", "default"];
 const MAY_DELETE_RECORDS = /retention|cleanup\.policy|compaction|upstream|remote\./;
+const SETS_RETENTION = /^(retention\.|cleanup\.policy)/;
 
 const breakable = (text) => text.split(/(?<=[.,])/).map((part) => [part, h("wbr")]);
 
@@ -58,6 +59,19 @@ const COLUMNS = [
   ],
 ];
 
+function retentionNotice({ deletes, ms, bytes: size, expired_offsets: expired }) {
+  if (!deletes || (ms < 0 && size < 0))
+    return notice("neutral", "Retention then deletes no records of this topic");
+  const old =
+    expired === null ? "An unknown number of records" : `Up to ${plural(expired, "record")}`;
+  return notice(
+    "warning",
+    "Retention then deletes records",
+    ms >= 0 && `Records are kept for ${milliseconds(ms)}. ${old} can be deleted at once for that.`,
+    size >= 0 && `Each partition is cut to ${bytes(size)}, from its oldest records.`,
+  );
+}
+
 // A null value removes the topic's own.
 async function confirmChange(topic, { name, value: previous }, value, onChanged) {
   const send = (fields) =>
@@ -66,7 +80,7 @@ async function confirmChange(topic, { name, value: previous }, value, onChanged)
       configs: { [name]: value },
       ...fields,
     });
-  await send({ dry_run: true });
+  const { retention } = await send({ dry_run: true });
   const title = `Change ${name}?`;
   const preview = facts([
     ["Topic", topic.name],
@@ -81,7 +95,11 @@ async function confirmChange(topic, { name, value: previous }, value, onChanged)
   if (!MAY_DELETE_RECORDS.test(name)) return openDialog(title, preview, "Change", apply);
   return confirmByName(
     title,
-    [preview, notice("warning", "This config can delete records")],
+    [
+      preview,
+      SETS_RETENTION.test(name) && retentionNotice(retention),
+      !name.startsWith("retention.") && notice("warning", "This config can delete records"),
+    ],
     topic.name,
     "Change",
     apply,

@@ -1,17 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 // The dialogs that delete records, a topic or a group.
 
+import { runningConsumerNotice } from "./actions.js";
 import { get, post } from "./api.js";
 import { confirmByName, openDialog, toast } from "./dialog.js";
 import { h } from "./dom.js";
 import { count, optionalNumber, parsePartitions, plural } from "./format.js";
-import { button, card, field, input, notice, positionFields, table } from "./widgets.js";
+import {
+  button,
+  card,
+  errorNotice,
+  field,
+  input,
+  notice,
+  positionFields,
+  table,
+} from "./widgets.js";
 
 const GROUPS_NAMED = 5;
 const DELETION_COLUMNS = [
   ["Partition", (row) => row.partition],
   ["Offsets", (row) => `${count(row.previous)}–${count(row.offset - 1)}`, ".number"],
-  ["Records", (row) => count(row.offset - row.previous), ".number"],
+  ["Count", (row) => count(row.offset - row.previous), ".number"],
 ];
 
 function consumersNotice({ name }) {
@@ -66,11 +76,12 @@ export function deleteRecords(topic, onDeleted) {
     );
     const preview = [
       card(null, h("div.versions", table(DELETION_COLUMNS, offsets))),
+      h("p.muted", "These are offsets. Transaction markers and compacted records have one, too."),
       consumersNotice(topic),
     ];
-    return confirmByName(`Delete ${total}?`, preview, name, "Delete", async () => {
+    return confirmByName(`Delete up to ${total}?`, preview, name, "Delete", async () => {
       await post(route, { id, offsets, confirm: name });
-      toast(`Deleted ${total}.`);
+      toast(`Deleted up to ${total}.`);
       onDeleted();
     });
   });
@@ -78,7 +89,8 @@ export function deleteRecords(topic, onDeleted) {
 
 export function deleteTopic(topic) {
   const { name, id } = topic;
-  const records = topic.records === null ? "all records" : plural(topic.records, "record");
+  const records =
+    topic.records === null ? "all records" : `up to ${plural(topic.records, "record")}`;
   const content = [
     h(
       "p",
@@ -96,11 +108,17 @@ export function deleteTopic(topic) {
 export function deleteGroupButton({ name, allows }) {
   const effect =
     "This deletes the group's offsets. Consumers that join it later start where auto.offset.reset says. Stop its consumers first.";
-  const open = () =>
-    confirmByName(`Delete group ${name}?`, h("p", effect), name, "Delete", async () => {
-      await post(["groups", name, "delete"], { confirm: name });
-      toast("Deleted the group.");
-      location.hash = "#/groups";
-    });
+  const open = async () =>
+    confirmByName(
+      `Delete group ${name}?`,
+      [h("p", effect), await runningConsumerNotice(name).catch(errorNotice)],
+      name,
+      "Delete",
+      async () => {
+        await post(["groups", name, "delete"], { confirm: name });
+        toast("Deleted the group.");
+        location.hash = "#/groups";
+      },
+    );
   return allows("delete-group") && button("Delete group", open, { class: "danger" });
 }

@@ -67,13 +67,15 @@ export function parsePartitions(text) {
 }
 
 // One name=value per line.
-export function parsePairs(text) {
+export function parsePairs(text, { keepsSpaces } = {}) {
   return text
     .split("\n")
     .filter((line) => line.trim())
     .map((line) => {
       const at = line.indexOf("=");
       if (at < 1) throw new Error(`"${line}" is not of the form name=value.`);
-      return [line.slice(0, at).trim(), line.slice(at + 1).trim()];
+      return [line.slice(0, at), line.slice(at + 1)].map((part) =>
+        keepsSpaces ? part : part.trim(),
+      );
     });
 }

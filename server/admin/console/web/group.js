@@ -54,21 +54,25 @@ function problemNotice({ reason, message, advice, partitions, partition_count: t
   );
 }
 
-function diagnosis({ problems, lag }) {
+function diagnosis({ problems, health, hides_topics: hidesTopics }) {
   if (problems.length > 0) return problems.map(problemNotice);
-  if (lag === 0) return notice("good", "Caught up", "No records are waiting for this group.");
+  const coverage = hidesTopics && "This covers only the topics that you may see.";
+  if (health === "no_visible_lag") return notice("neutral", "No records are waiting", coverage);
+  if (health === "caught_up")
+    return notice("good", "Caught up", "No records are waiting for this group.");
   return notice(
     "neutral",
-    "No problem detected",
+    health === "behind" ? "Records are waiting" : "Progress not known yet",
     "Keep this page open: a stalled or slow member is reported after 15 s, or 60 s in a streams group.",
+    coverage,
   );
 }
 
 // Leads to the record that the group reads next.
-function offsetCell({ topic, partition, committed_offset: offset }) {
-  return offset == null
-    ? UNKNOWN
-    : link(count(offset), ["topics", topic], { partition, position: "offset", offset });
+function offsetCell({ topic, partition, committed_offset: offset, lag }) {
+  const route = ["topics", topic];
+  if (offset != null) return link(count(offset), route, { partition, position: "offset", offset });
+  return lag > 0 ? link("None", route, { partition, position: "earliest" }) : UNKNOWN;
 }
 
 function offsetTable(group) {

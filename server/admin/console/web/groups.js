@@ -23,7 +23,9 @@ const MISSING_GROUP =
 
 export const problemBadge = (reason) => badge(words(reason), "warning");
 
-function statusCell({ problems, state }) {
+function statusCell({ problems, state, health }) {
+  if (health === "unknown") return h("div.row", badge(state), badge("Progress not known"));
+  if (health === "no_visible_lag") return h("div.row", badge(state), badge("Partly hidden"));
   if (problems.length === 0) return badge(state, state === "Stable" ? "good" : "neutral");
   return h("div.row", [...new Set(problems.map(({ reason }) => reason))].map(problemBadge));
 }
@@ -52,7 +54,12 @@ export const GROUP_COLUMNS = [
   ["Time lag", (group) => seconds(group.lag_seconds), ".number.secondary"],
 ];
 
-export const NO_GROUPS = "No groups yet. They appear here when a consumer joins one.";
+export function noGroupsText({ may_hide_groups: mayHide, unreachable_brokers: unreachable }) {
+  if (unreachable.length > 0) return "No groups on the brokers that respond.";
+  return mayHide
+    ? "No groups that you may see."
+    : "No groups yet. They appear here when a consumer joins one.";
+}
 
 export function unreachableNotice({ unreachable_brokers: brokers }) {
   return (
@@ -106,7 +113,7 @@ export function groupsPage(page) {
         table(
           GROUP_COLUMNS,
           data.groups,
-          page.query.q ? "No group matches the filter." : NO_GROUPS,
+          page.query.q ? "No group matches the filter." : noGroupsText(data),
           list,
         ),
         pager(data.total),

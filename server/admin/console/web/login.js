@@ -21,9 +21,14 @@ export function loginForm(openSession) {
       input("password", { type: "password", autocomplete: "current-password", required: true }),
     ),
   ];
-  const submit = ({ user, password }) => {
+  const submit = async ({ user, password }) => {
+    if (!user && /[^!-~]/.test(password))
+      throw new Error("A token has only ASCII characters and no spaces. A password needs a user.");
     setAuthorization(user ? `Basic ${base64(`${user}:${password}`)}` : `Bearer ${password}`);
-    return openSession();
+    await openSession().catch((error) => {
+      if (error.status === 401) error.message = "The user, password or token is not accepted.";
+      throw error;
+    });
   };
   return h("div.card", form(content, h("button.primary", "Log in"), submit));
 }

@@ -3,13 +3,14 @@
 
 import { get, poll } from "./api.js";
 import { Chart } from "./chart.js";
-import { clusterStats } from "./cluster.js";
+import { clusterStats, healthNotices } from "./cluster.js";
 import { h, replace } from "./dom.js";
 import { byteRate, bytes, milliseconds, plural, rate } from "./format.js";
-import { GROUP_COLUMNS, NO_GROUPS, unreachableNotice } from "./groups.js";
+import { GROUP_COLUMNS, noGroupsText, unreachableNotice } from "./groups.js";
 import { card, heading, link, live, notice, table } from "./widgets.js";
 
-const GROUPS_CHECKED = 200;
+const GROUPS_PER_REQUEST = 100;
+const GROUPS_CHECKED_MAX = 2000;
 const GROUPS_SHOWN = 5;
 // Title, format, and the field of a sample for each series.
 const PLOTS = [
@@ -19,32 +20,39 @@ const PLOTS = [
   ["Disk", bytes, { Used: "disk_used_bytes", Free: "disk_free_bytes" }],
 ];
 
-function clusterNotice({ offline, under_replicated: underReplicated, brokers, upstream }) {
-  const fenced = brokers.filter((broker) => broker.fenced).length;
+function upstreamNotice({ upstream }) {
   const findings = [
-    offline > 0 && plural(offline, "offline partition"),
-    underReplicated > 0 && plural(underReplicated, "under-replicated partition"),
-    fenced > 0 && plural(fenced, "fenced broker"),
     upstream?.connected === false && "The upstream link is disconnected",
     upstream?.topics.some(({ stopped }) => stopped.length > 0) && "A linked topic has stopped",
   ].filter(Boolean);
   return (
     findings.length > 0 &&
-    notice(
-      offline > 0 ? "bad" : "warning",
-      findings.join(" · "),
-      link("Show the cluster", ["cluster"]),
-    )
+    notice("warning", findings.join(" · "), link("Show the cluster", ["cluster"]))
   );
 }
 
-function groupsCard({ groups, total }) {
-  const stuck = (group) => group.problems.length > 0;
-  const ranked = groups.toSorted((a, b) => stuck(b) - stuck(a) || b.lag - a.lag);
-  const stuckCount = groups.filter(stuck).length;
+async function loadGroups(signal) {
+  const read = (skip) => get(["groups"], { skip, limit: GROUPS_PER_REQUEST }, signal);
+  const all = await read(0);
+  const end = Math.min(all.total, GROUPS_CHECKED_MAX);
+  for (let skip = GROUPS_PER_REQUEST; skip < end; skip += GROUPS_PER_REQUEST)
+    all.groups.push(...(await read(skip)).groups);
+  return all;
+}
+
+// An abandoned group is less urgent than one whose members are stuck.
+function urgency({ problems, health }) {
+  if (problems.some(({ reason }) => reason !== "no_members")) return 3;
+  return problems.length > 0 ? 2 : Number(health === "unknown");
+}
+
+function groupsCard(listing) {
+  const { groups, total } = listing;
+  const ranked = groups.toSorted((a, b) => urgency(b) - urgency(a) || b.lag - a.lag);
+  const stuckCount = groups.filter(({ problems }) => problems.length > 0).length;
   return card(
     stuckCount > 0 ? `${plural(stuckCount, "group")} to check` : "Groups with the most lag",
-    table(GROUP_COLUMNS, ranked.slice(0, GROUPS_SHOWN), NO_GROUPS),
+    table(GROUP_COLUMNS, ranked.slice(0, GROUPS_SHOWN), noGroupsText(listing)),
     total > GROUPS_SHOWN &&
       h(
         "footer",
@@ -84,13 +92,14 @@ function plots(pageSignal) {
 export function overviewPage(page) {
   const summary = live(
     page.signal,
-    (signal) =>
-      Promise.all([
-        get(["cluster"], {}, signal),
-        get(["groups"], { limit: GROUPS_CHECKED }, signal),
-      ]),
+    (signal) => Promise.all([get(["cluster"], {}, signal), loadGroups(signal)]),
     ([cluster, groups]) => [
-      h("div.stack", clusterNotice(cluster), unreachableNotice(groups)),
+      h(
+        "div.stack",
+        healthNotices(cluster, link("Show the cluster", ["cluster"])),
+        upstreamNotice(cluster),
+        unreachableNotice(groups),
+      ),
       clusterStats(cluster),
       groupsCard(groups),
     ],

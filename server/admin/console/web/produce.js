@@ -126,7 +126,10 @@ export async function produceRecord(page, onProduced) {
       key: key.read(),
       value: value.read(),
       partition: optionalNumber(values.partition),
-      headers: parsePairs(values.headers).map(([name, text]) => ({ key: name, value: text })),
+      headers: parsePairs(values.headers, { keepsSpaces: true }).map(([name, text]) => ({
+        key: name,
+        value: text,
+      })),
     });
     toast(`Produced to partition ${partition} at offset ${offset}.`);
     onProduced();

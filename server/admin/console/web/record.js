@@ -33,15 +33,19 @@ function preview({ control, transaction, key, value }) {
   ];
 }
 
-function copyButton(title, text) {
+function copyButton(title, { data, truncated }) {
   const copy = () =>
-    navigator.clipboard.writeText(text).then(
-      () => toast("Copied."),
+    navigator.clipboard.writeText(data).then(
+      () => toast(truncated ? "Copied only the part that is loaded." : "Copied."),
       (error) => toast(error.message),
     );
   // Browsers offer the clipboard only on HTTPS and loopback.
   return (
-    navigator.clipboard && button("Copy", copy, { class: "plain", "aria-label": `Copy ${title}` })
+    navigator.clipboard &&
+    button(truncated ? "Copy this part" : "Copy", copy, {
+      class: "plain",
+      "aria-label": `Copy ${title}`,
+    })
   );
 }
 
@@ -54,7 +58,7 @@ function valueSection(title, value, shown = value) {
       value.schema && versionLink(value.schema),
       value.integer && inlineValue(value),
       bytes(value.size),
-      copyButton(title, value.data),
+      copyButton(title, value),
     );
   return h(
     "section",

@@ -2,9 +2,9 @@
 // Reads, searches and follows the records of a topic. The broker bounds each request; a search is
 // a series of them, and is cancelled by not sending the next.
 
-import { get, pause } from "./api.js";
+import { pause, searchRecords } from "./api.js";
 import { h, patch, replace } from "./dom.js";
-import { count, parsePartitions, plural } from "./format.js";
+import { count, parsePartitions, partitionRanges, plural } from "./format.js";
 import { recordRow, recordTitles } from "./record.js";
 import { FIELD_BYTES_MAX, saveRecords } from "./save.js";
 import { PLAIN_FORMATS, withDecodedFields } from "./value.js";
@@ -19,27 +19,24 @@ import {
   select,
 } from "./widgets.js";
 
-// A limit of the API.
-const PARTITIONS_MAX = 100;
-
 const PAGE_RECORDS = 50;
 const ROWS_MAX = 500;
+const ERRORS_SHOWN = 3;
 const SEARCH_MS_MAX = 30_000;
 const FOLLOW_INTERVAL_MS = 500;
+const FOLLOW_SEARCH_MS_MAX = 5000;
 // Following skips to the end of the log when it falls further behind.
 const FOLLOW_LAG_MAX = 10_000;
 // The key index finds a key's newest record. A longer log is scanned for older ones only on request.
 const KEY_HISTORY_OFFSETS_MAX = 10_000;
 
-function readingFields({ query, hasRegistry }, partitionCount, hasHistory) {
+function readingFields({ query, hasRegistry }) {
   const formats = { auto: "Auto", ...(hasRegistry && { schema: "Schema" }), ...PLAIN_FORMATS };
-  const partition =
-    query.partition ?? (partitionCount > PARTITIONS_MAX ? `0-${PARTITIONS_MAX - 1}` : "");
   return [
     field(
       "Partitions",
       input("partition", {
-        value: partition,
+        value: query.partition,
         placeholder: "All",
         title: "For example 0,2,5-9",
         size: 6,
@@ -55,8 +52,8 @@ function readingFields({ query, hasRegistry }, partitionCount, hasHistory) {
       "Isolation",
       select(
         "isolation",
-        { read_uncommitted: "All records", read_committed: "Committed" },
-        query.isolation ?? (hasHistory ? "read_committed" : undefined),
+        { read_committed: "Committed", read_uncommitted: "All records" },
+        query.isolation,
       ),
     ),
   ];
@@ -114,9 +111,10 @@ export class RecordBrowser {
   #found = 0;
   #scanned = 0;
   #indexed = false;
+  #unread; // partitions that a page of this search has lacked
 
   // hasHistory: the key index has all committed records of a key, not only the newest.
-  constructor(page, partitionCount, hasHistory) {
+  constructor(page, hasHistory) {
     this.#page = page;
     this.#hasHistory = hasHistory;
     const onsubmit = (event) => {
@@ -130,7 +128,7 @@ export class RecordBrowser {
     this.#form = h(
       "form.stack",
       { onsubmit, onchange },
-      h("div.toolbar.options", readingFields(page, partitionCount, hasHistory)),
+      h("div.toolbar.options", readingFields(page)),
       h(
         "div.toolbar",
         filterFields(page.query),
@@ -144,11 +142,15 @@ export class RecordBrowser {
       this.#rows,
     );
     this.element = h("div.stack", this.#form, this.#problems, list, this.#more);
-    this.#start(false);
+    this.#start(false, page.query.key_index !== "false");
   }
 
   refresh() {
     if (!this.#following) this.#start(false);
+  }
+
+  restart() {
+    this.#start(this.#following);
   }
 
   get #following() {
@@ -165,7 +167,12 @@ export class RecordBrowser {
 
   #start(follow, useIndex = !follow) {
     const query = Object.fromEntries(new FormData(this.#form));
-    this.#page.setQuery(query);
+    this.#page.setQuery({
+      ...query,
+      time: query.time && new Date(query.time).toISOString(),
+      key_index: query.key && !useIndex && !follow ? false : null,
+    });
+    this.#unread = new Set();
     this.#followButton.ariaPressed = follow;
     this.#found = this.#scanned = 0;
     this.#indexed = false;
@@ -243,7 +250,9 @@ export class RecordBrowser {
       const left = `${plural(response.remaining, "offset")} left`;
       if (response.done)
         return this.#stop(
-          `Reached the ${this.#request.direction === "forward" ? "end" : "start"} of the log`,
+          response.partitions.some(({ error }) => error)
+            ? "Incomplete"
+            : `Reached the ${direction === "forward" ? "end" : "start"} of the log`,
         );
       if (
         newestOnly &&
@@ -261,12 +270,26 @@ export class RecordBrowser {
   async #follow(signal) {
     this.#report("Loading…");
     let response = await this.#read(PAGE_RECORDS, "append", signal);
+    const { follow_cursor: cursor } = response;
+    const deadline = performance.now() + FOLLOW_SEARCH_MS_MAX;
+    while (!response.done && this.#found < PAGE_RECORDS && performance.now() < deadline) {
+      await pause(response.throttle_time_ms);
+      response = await this.#read(PAGE_RECORDS - this.#found, "append", signal);
+    }
     let skipped = 0;
-    Object.assign(this.#request, { direction: "forward", cursor: response.follow_cursor });
+    Object.assign(this.#request, { direction: "forward", cursor });
     for (;;) {
-      this.#report(skipped > 0 ? `Following, ${count(skipped)} skipped to keep up` : "Following");
+      const isPaused = () => this.#rows.querySelector("details[open]");
+      const state = skipped > 0 ? `Following, ${count(skipped)} skipped to keep up` : "Following";
+      this.#report(isPaused() ? "Paused while a record is open" : state);
       await pause(Math.max(FOLLOW_INTERVAL_MS, response.throttle_time_ms));
+      signal.throwIfAborted();
+      if (isPaused()) continue;
       try {
+        // Partitions that were added meanwhile.
+        const known = this.#request.partition ? Infinity : this.#request.cursor.split(",").length;
+        for (let index = known; index < response.partition_count; index++)
+          this.#request.cursor += `,${index}:0`;
         response = await this.#read(ROWS_MAX, "prepend", signal);
         if (response.remaining <= FOLLOW_LAG_MAX) continue;
         skipped += response.remaining;
@@ -290,14 +313,39 @@ export class RecordBrowser {
       rows[end](recordRow(record, () => this.#loadWhole(record)));
     while (rows.childElementCount > ROWS_MAX)
       (end === "append" ? rows.firstChild : rows.lastChild).remove();
-    const errors = response.partitions
-      .filter(({ error }) => error)
-      .map(({ partition, error }) => `Partition ${partition}: ${error}`);
-    patch(
-      this.#problems,
-      errors.length > 0 && notice("warning", "Some partitions could not be read", ...errors),
-    );
+    patch(this.#problems, this.#coverage(response.partitions));
     return response;
+  }
+
+  // What the list lacks.
+  #coverage(partitions) {
+    const numbers = (test) => partitions.filter(test).map(({ partition }) => partition);
+    const failed = partitions.filter(({ error }) => error);
+    const late = numbers(({ partition, error }) => !error && this.#unread.has(partition));
+    for (const { partition } of failed) this.#unread.add(partition);
+    const open = numbers((one) => one.last_stable_offset < one.high_watermark);
+    return [
+      failed.length > 0 &&
+        notice(
+          "warning",
+          "Some partitions could not be read",
+          `The list lacks the records of partitions ${partitionRanges(numbers(({ error }) => error))}.`,
+          ...new Set(failed.slice(0, ERRORS_SHOWN).map(({ error }) => error)),
+        ),
+      late.length > 0 &&
+        notice(
+          "warning",
+          "Some records may be out of order",
+          `Partitions ${partitionRanges(late)} could not be read at first. Search again.`,
+        ),
+      open.length > 0 &&
+        this.#request.isolation === "read_committed" &&
+        notice(
+          "neutral",
+          "A transaction is open",
+          `Records from its start on are left out in partitions ${partitionRanges(open)}. The isolation "All records" shows them.`,
+        ),
+    ];
   }
 
   async #loadWhole({ partition, offset }) {
@@ -305,6 +353,7 @@ export class RecordBrowser {
       partition,
       offset,
       limit: 1,
+      isolation: "read_uncommitted",
       key_format: this.#request.key_format,
       value_format: this.#request.value_format,
       max_field_bytes: FIELD_BYTES_MAX,
@@ -315,7 +364,7 @@ export class RecordBrowser {
   }
 
   async #get(query, signal) {
-    const response = await get(["topics", this.#page.name, "records"], query, signal);
+    const response = await searchRecords(this.#page.name, query, signal);
     return { ...response, records: response.records.map(withDecodedFields) };
   }
 }

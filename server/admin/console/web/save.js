@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Saves the records of a search to a file. They are read again, because the list truncates them.
 
-import { get, pause } from "./api.js";
+import { pause, searchRecords } from "./api.js";
 import { openDialog, toast } from "./dialog.js";
 import { h, patch } from "./dom.js";
 import { count, plural } from "./format.js";
@@ -34,7 +34,11 @@ function csvLine(record) {
   const { partition, offset, timestamp, key, value, transaction } = withDecodedFields(record);
   const shown = (part) =>
     part?.integer ? [part.integer, part.size === 4 ? "int" : "long"] : [part?.data, part?.format];
-  const headers = JSON.stringify(record.headers.map((header) => [header.key, header.value?.data]));
+  const headers = JSON.stringify(
+    record.headers.map(({ key: name, value: part }) =>
+      part?.format === "hex" ? [name, part.data, "hex"] : [name, part?.data],
+    ),
+  );
   return `${[partition, offset, timestamp, ...shown(key), ...shown(value), headers, transaction, isTruncated(record)].map(csvCell).join()}\r\n`;
 }
 
@@ -72,11 +76,7 @@ function download(name, parts) {
 export async function saveRecords(topic, request) {
   const open = new AbortController();
   const read = (query) =>
-    get(
-      ["topics", topic, "records"],
-      { ...request, ...query, max_field_bytes: FIELD_BYTES_MAX },
-      open.signal,
-    );
+    searchRecords(topic, { ...request, ...query, max_field_bytes: FIELD_BYTES_MAX }, open.signal);
   const progress = h(
     "p.muted",
     { role: "status" },
@@ -98,20 +98,27 @@ export async function saveRecords(topic, request) {
       patch(progress, text),
     );
     const save = async () => {
-      download(`${topic}.${type}`, type === "csv" ? [CSV_TITLES, ...lines] : lines);
-      toast(`Saved ${plural(lines.length, "record")}${done ? "" : ", up to the limit"}.`);
+      const name = `${topic}${done ? "" : ".part"}.${type}`;
+      download(name, type === "csv" ? [CSV_TITLES, ...lines] : lines);
+      toast(`Saved ${plural(lines.length, "record")}.`);
     };
-    if (truncated === 0) return save();
-    return openDialog(
-      "Save truncated records?",
-      notice(
-        "warning",
-        `${count(truncated)} of ${plural(lines.length, "record")} truncated`,
-        "The console reads 1 MiB of a field and 100 headers. gneiss export saves whole records.",
-      ),
-      "Save",
-      save,
-    );
+    if (done && truncated === 0) return save();
+    const end = request.direction === "backward" ? "newest" : "oldest";
+    const cuts = [
+      !done &&
+        notice(
+          "warning",
+          `Only the ${end} ${plural(lines.length, "record")}`,
+          "The search has not ended. Raise the limit, or use gneiss export. A file has at most 256 MB.",
+        ),
+      truncated > 0 &&
+        notice(
+          "warning",
+          `${count(truncated)} of ${plural(lines.length, "record")} truncated`,
+          "The console reads 1 MiB of a field and 100 headers. gneiss export saves whole records.",
+        ),
+    ];
+    return openDialog("Save a part?", cuts, "Save", save);
   });
   open.abort();
 }

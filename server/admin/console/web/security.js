@@ -44,7 +44,7 @@ const USER_COLUMNS = [
   ],
   [
     "ACLs",
-    (user) => link(count(user.acl_count), ["security", "acls"], { q: user.principal }),
+    (user) => link(count(user.acl_count), ["security", "acls"], { principal: user.principal }),
     ".number",
   ],
 ];
@@ -78,7 +78,11 @@ export function securityPage(page) {
   return [
     heading("Security"),
     tabs(["ACLs", "users"], ["security"], tab),
-    h("div.row", nameFilter(page, list, `Filter ${noun}`)),
+    h(
+      "div.row",
+      nameFilter(page, list, `Filter ${noun}`),
+      page.query.principal && h("span.muted", "Only ", h("bdi", page.query.principal)),
+    ),
     list.element,
     h("small.muted", remark),
   ];

@@ -76,9 +76,13 @@ export function topicPage(page) {
     region.refresh();
     browser?.refresh();
   };
+  let id;
   const render = (topic, pager) => {
+    if (id && id !== topic.id) browser?.restart();
+    id = topic.id;
+    list.style.display = "";
     if (tab === "records" && !browser) {
-      browser = new RecordBrowser(page, topic.partition_count, hasHistory(topic));
+      browser = new RecordBrowser(page, hasHistory(topic));
       list.append(browser.element);
     }
     if (LISTS.has(tab) && !list.firstChild) list.append(LISTS.get(tab)(page));
@@ -90,7 +94,13 @@ export function topicPage(page) {
       tab === "configs" && topicConfigs(page, topic, refresh),
     ];
   };
-  const region = paged(page, (query, signal) => get(["topics", page.name], query, signal), render);
+  // The records of a topic that is gone, or no longer allowed, do not stay on the page.
+  const load = (query, signal) =>
+    get(["topics", page.name], query, signal).catch((error) => {
+      if (error.retriable === false) list.style.display = "none";
+      throw error;
+    });
+  const region = paged(page, load, render);
   return [
     heading(page.name, { parent: link("Topics", ["topics"]), action: actions }),
     region.element,

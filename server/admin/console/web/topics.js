@@ -44,7 +44,7 @@ export function topicsPage(page) {
   const emptyText = () =>
     page.query.q
       ? "No topic matches the filter."
-      : "No topics yet. They appear here when a client creates them.";
+      : "No topics yet, or none that you may see. Produce to one, or run: gneiss topics --bootstrap-server HOST:9092 --create --topic NAME";
   const list = paged(
     page,
     (query, signal) => get(["topics"], query, signal),

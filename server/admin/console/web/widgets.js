@@ -3,10 +3,11 @@
 
 import { path, poll } from "./api.js";
 import { h, patch, svg } from "./dom.js";
-import { count, words } from "./format.js";
+import { count, timeOfDay, timestamp, words } from "./format.js";
 
 const PAGE_SIZE = 50;
 const FILTER_DELAY_MS = 150;
+const STALE_AFTER_MS = 3000;
 const CIRCLE = "M3 12a9 9 0 1 0 18 0a9 9 0 1 0-18 0";
 const ICONS = {
   overview: "M3 12h4l3-7 4 14 3-7h4",
@@ -142,8 +143,22 @@ export function live(pageSignal, load, render) {
   const failure = h("div.stack");
   const content = h("div.stack", h("p.empty", "Loading…"));
   let loaded = false;
+  let loadedAt;
   let running;
+  const timedLoad = (signal) => {
+    const warn = () =>
+      loaded &&
+      !signal.aborted &&
+      !failure.firstChild &&
+      patch(
+        failure,
+        notice("warning", "The broker is slow", `The figures below are of ${timeOfDay(loadedAt)}.`),
+      );
+    const timer = setTimeout(warn, STALE_AFTER_MS);
+    return load(signal).finally(() => clearTimeout(timer));
+  };
   const show = (data) => {
+    loadedAt = Date.now();
     patch(failure);
     patch(content, render(data));
     loaded = true;
@@ -156,7 +171,7 @@ export function live(pageSignal, load, render) {
   const refresh = () => {
     running?.abort();
     running = new AbortController();
-    poll(AbortSignal.any([pageSignal, running.signal]), load, show, fail);
+    poll(AbortSignal.any([pageSignal, running.signal]), timedLoad, show, fail);
   };
   refresh();
   return { element: h("div.stack", failure, content), refresh };
@@ -168,8 +183,8 @@ export function paged(page, load, render) {
   const region = live(
     page.signal,
     (signal) => {
-      const { q, internal, skip, sort, order } = page.query;
-      return load({ q, internal, skip, sort, order, limit: PAGE_SIZE }, signal);
+      const { q, principal, internal, skip, sort, order } = page.query;
+      return load({ q, principal, internal, skip, sort, order, limit: PAGE_SIZE }, signal);
     },
     (data) => render(data, (total) => pager(Number(page.query.skip ?? 0), total, change)),
   );
@@ -232,7 +247,12 @@ export function positionFields(label, ends, values = {}) {
     ),
     timestamp: field(
       "Local time",
-      input("time", { value: values.time, required: true, type: "datetime-local", step: 1 }),
+      input("time", {
+        value: values.time && timestamp(Date.parse(values.time)).slice(0, 19).replace(" ", "T"),
+        required: true,
+        type: "datetime-local",
+        step: 1,
+      }),
     ),
   };
   position.onchange = () => {
