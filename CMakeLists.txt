@@ -76,7 +76,7 @@ if(GNEISS_TESTS)
     add_test(NAME lint_cpp_test
       COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/check_cpp_test.py)
     # A commit of main at which this entry has passed in .ci/run. Advance it when it gets slow.
-    set(tidy_passed 81fa26b7)
+    set(tidy_passed eb821c86)
     cmake_host_system_information(RESULT processors QUERY NUMBER_OF_LOGICAL_CORES)
     add_test(NAME tidy_cpp
       COMMAND nice ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/check_cpp.py
