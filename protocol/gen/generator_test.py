@@ -102,6 +102,19 @@ class GeneratorTest(unittest.TestCase):
     def test_structs_come_before_their_use(self):
         self.assertEqual([struct.name for struct in self.layout.structs], ["Shared", "Item"])
 
+    def test_a_later_field_may_use_the_struct_of_an_earlier_one(self) -> None:
+        text = "api 1 A\nrequest v0\n  Items []Item\n    Id uuid\n  More []Item\n"
+        layout = Layout(schema.parse(text)[0])
+        self.assertEqual([struct.name for struct in layout.structs], ["Item"])
+        self.assertEqual(layout.min_element_bytes(layout.message.fields[1]), 16)
+
+    def test_extensions_are_left_out_of_shared_structs_too(self) -> None:
+        text = EXAMPLE.replace("    Id uuid\n", "    Id uuid\n    Ours bool 4+ @20000\n")
+        with tempfile.TemporaryDirectory() as folder:
+            pathlib.Path(folder, "007_example.gks").write_text(text)
+            request = load(pathlib.Path(folder), extensions=False)[0].layouts[0]
+        self.assertEqual([field.name for field in request.by_name["Shared"].fields], ["Id"])
+
     def test_defaults_follow_the_schema(self):
         lines = "\n".join(headers.struct_lines(self.layout))
         self.assertIn("std::optional<std::string> name;", lines)

@@ -27,7 +27,8 @@ class Layout:
         for field in fields:
             if field.fields:
                 self._add(field.fields)
-                self.structs.append(Struct(field.base, field.versions, field.fields))
+                self.by_name[field.base] = Struct(field.base, field.versions, field.fields)
+                self.structs.append(self.by_name[field.base])
             elif field.base in self.by_name:
                 self._add_shared(self.by_name[field.base])
 
@@ -94,6 +95,8 @@ def load(folder: pathlib.Path, extensions: bool = True) -> list[SchemaFile]:
         if not extensions:
             for message in messages:
                 message.fields = schema.without_extensions(message.fields)
+                for struct in message.structs:
+                    struct.fields = schema.without_extensions(struct.fields)
         header = re.sub(r"^\d+_", "", str(source.with_suffix(".h")))
         layouts = [Layout(message) for message in messages if not message.removed]
         if layouts:

@@ -17,7 +17,7 @@ at the top of a file that end with an empty line are about the file.
   flex N    the first version with compact lengths and tagged fields
   VERSIONS  "3" only 3, "3+" 3 to the last, "3-7", "-7" first to 7; left out: as the surroundings
   TYPE      bool i8 i16 u16 i32 u32 i64 f64 uuid string bytes records, a struct's name, or []TYPE.
-            Deeper lines below a field define its struct.
+            Deeper lines below a field define its struct, which later fields may use too.
   ?         may be null          @TAG  a tagged field (an ordinary one outside its VERSIONS)
             Tags from 20000 on are extensions: only Gneiss has them, and Kafka skips them.
   =DEFAULT  number, true, false, null or "text"; left out: zero, false, empty
