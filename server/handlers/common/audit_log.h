@@ -6,19 +6,13 @@
 
 #include <glog/logging.h>
 
-#include "protocol/base/text.h"
+#include "server/base/field_text.h"
 #include "server/base/text.h"
 #include "server/handlers/common/from_client.h"
 #include "server/metadata/acl_names.h"
 #include "server/net/dispatch/request_context.h"
 
 namespace gneiss::server {
-
-// A client's text as the value of a field. With a space it could forge another field.
-inline std::string FieldText(std::string_view text) {
-  const std::string quotable = Quotable(text);
-  return Join(Split(quotable, ' '), "\\x20");
-}
 
 // Logs who has deleted or reconfigured something. Only authorized clients cause these lines, and
 // each one matters, so bursts are not summed up. `fields` holds no secret.

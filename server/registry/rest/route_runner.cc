@@ -6,6 +6,7 @@
 #include <glog/logging.h>
 
 #include "protocol/base/text.h"
+#include "server/base/field_text.h"
 #include "server/base/text.h"
 #include "server/registry/rest/http_conventions.h"
 #include "server/registry/service/schema_registry.h"
@@ -55,16 +56,14 @@ Outcome<Reply> ReadDespite(const Error& error, server::SchemaRegistry& store,
 // A registration is its own record in the topic. The other writes delete or reconfigure.
 void LogRegistryChange(const server::HttpRequest& request, const Reply& reply,
                        const Status& written) {
-  const auto field = [](std::string_view text) {  // with a space it could forge another field
-    const std::string quotable = server::Quotable(text);
-    return Join(Split(quotable, ' '), "\\x20");
-  };
+  using server::FieldText;
   const std::string& user = request.caller.user;
   const auto deletes = request.target.query.find("permanent");
   LOG(INFO) << "schema registry changed method=" << request.method << " path=/"
-            << Join(request.target.segments, "/", field)
-            << (deletes != request.target.query.end() ? " permanent=" + field(deletes->second) : "")
-            << " result=" << field(reply.body) << (written ? "" : " outcome=unknown")
+            << Join(request.target.segments, "/", FieldText)
+            << (deletes != request.target.query.end() ? " permanent=" + FieldText(deletes->second)
+                                                      : "")
+            << " result=" << FieldText(reply.body) << (written ? "" : " outcome=unknown")
             << " by=User:" << (user.empty() ? "ANONYMOUS" : server::Quotable(user))
             << " from=" << request.peer.host;
 }
