@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "protocol/base/text.h"
+#include "server/config/config_change.h"
 #include "server/handlers/common/audit_log.h"
 
 namespace gneiss::server {
@@ -47,10 +48,10 @@ template <class Config>
 std::string ConfigChangeText(const Config& config) {
   const std::string name = FieldText(config.name), value = FieldText(config.value.value_or(""));
   if constexpr (requires { config.config_operation; }) {
-    constexpr std::int8_t kDelete = 1, kAppend = 2, kSubtract = 3;
-    if (config.config_operation == kDelete) return name + "=(removed)";
-    if (config.config_operation == kAppend) return name + "+=" + value;
-    if (config.config_operation == kSubtract) return name + "-=" + value;
+    const auto op = static_cast<ConfigOp>(config.config_operation);
+    if (op == ConfigOp::kDelete) return name + "=(removed)";
+    if (op == ConfigOp::kAppend) return name + "+=" + value;
+    if (op == ConfigOp::kSubtract) return name + "-=" + value;
   }
   return name + "=" + value;
 }
